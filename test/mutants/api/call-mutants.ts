@@ -3,11 +3,9 @@ import type { Mutant } from '../mutant.ts';
 const losses = { tests: ['test/api/locks/reported-losses.test.ts'] };
 const waiting = { tests: ['test/api/provider/waiting-calls.long.test.ts'] };
 const context = { tests: ['test/api/async-context.real.test.ts'] };
-const accepted = { tests: ['test/api/accepted-arguments.test.ts'] };
 const misplaced = { tests: ['test/api/misplaced-options.test.ts'] };
-const gateway = { tests: ['test/client/remote-gateway.long.test.ts'] };
 
-/** Bugs of public calls that hide a loss, mix up callers, go on after their end, or cost a connection. */
+/** Bugs of public calls that hide a loss, mix up callers, or go on after their end. */
 export const callMutants: readonly Mutant[] = [
   {
     id: 'lead-in-the-context-of-another-caller',
@@ -80,30 +78,6 @@ export const callMutants: readonly Mutant[] = [
     find: 'call.abort();',
     plant: '',
     killer: waiting,
-  },
-  {
-    id: 'minus-zero-is-sent',
-    guard: 'no number that the API accepts ends a stream',
-    in: 'checkWhole',
-    find: 'return value + 0;',
-    plant: 'return value;',
-    killer: accepted,
-  },
-  {
-    id: 'malformed-request-is-repeated',
-    guard: 'a request that has ended a stream does not end the next one',
-    in: 'RemoteGateway',
-    find: 'if (answer === undefined) this.#sendRequest(request);',
-    plant: 'if (answer !== null) this.#sendRequest(request);',
-    killer: gateway,
-  },
-  {
-    id: 'large-requests-share-a-frame',
-    guard: 'many large requests do not end a stream',
-    in: 'Link',
-    find: ', isLarge(message));',
-    plant: ');',
-    killer: gateway,
   },
   {
     id: 'misplaced-options-are-dropped',

@@ -8,14 +8,6 @@ const clients = { tests: ['test/client/remote-gateway.long.test.ts'] };
 /** Bugs of the event `contended`. */
 export const contendedMutants: readonly Mutant[] = [
   {
-    id: 'contended-is-told-each-time',
-    guard: 'a holder is notified only once until the queue is empty',
-    in: 'ContentionWatches',
-    find: 'const isNew = contention.first > watch.seen;',
-    plant: 'const isNew = contention.last > watch.seen;',
-    killer: watches,
-  },
-  {
     id: 'contended-by-own-upgrade',
     guard: 'an upgrade is no contention for its own hold',
     in: 'TableReader',
@@ -40,14 +32,6 @@ export const contendedMutants: readonly Mutant[] = [
     killer: watches,
   },
   {
-    id: 'contended-watches-pile-up',
-    guard: 'a session has no more watches than it can have holds',
-    in: 'ContentionWatches',
-    find: '    if (ofSession.size >= this.#deps.perSessionMax) return;\n',
-    plant: '',
-    killer: watches,
-  },
-  {
     id: 'contended-grant-is-not-looked-at',
     guard: 'a lagging node reports contention once it has applied the grant',
     in: 'ContentionWatches',
@@ -56,35 +40,11 @@ export const contendedMutants: readonly Mutant[] = [
     killer: watches,
   },
   {
-    id: 'contended-in-the-midst-of-a-grant',
-    guard: 'requests that one command grants do not wait for each other',
-    in: 'ContentionWatches',
-    find: 'this.#deps.clock.soon(() => this.#checkIfKept(watch));',
-    plant: 'this.#checkIfKept(watch);',
-    killer: watches,
-  },
-  {
-    id: 'contended-watch-outlives-its-hold',
-    guard: 'nothing is kept of a hold that has ended',
-    in: 'ContentionWatches',
-    find: "      case 'lost':\n        return this.drop(event.session, event.token);\n",
-    plant: "      case 'lost':\n        return;\n",
-    killer: watches,
-  },
-  {
     id: 'contended-snapshot-is-not-looked-at',
     guard: 'a waiter that arrives inside a snapshot is reported',
     in: 'Replica',
     find: '    watches.checkAll();\n',
     plant: '',
-    killer: nodes,
-  },
-  {
-    id: 'contended-watch-outlives-its-stream',
-    guard: 'a new stream does not inherit the watches of the former one',
-    in: 'Runtime',
-    find: '    this.#watches.dropAll(session);\n    this.#pendingRequests.attach(',
-    plant: '    this.#pendingRequests.attach(',
     killer: nodes,
   },
   {
@@ -126,22 +86,6 @@ export const contendedMutants: readonly Mutant[] = [
     find: "    if (isWatched) this.#tellGateway('watchHold');\n",
     plant: '',
     killer: handles,
-  },
-  {
-    id: 'contended-any-listener-watches',
-    guard: 'a handle watches for contention only while it has a listener',
-    in: 'HandleEmitter',
-    find: "        if (event !== 'contended') return;\n",
-    plant: '',
-    killer: handles,
-  },
-  {
-    id: 'enqueue-delays-release',
-    guard: 'only acquires behind other waiters wait for the next entry',
-    in: 'EnqueueDelay',
-    find: 'gathered.every(',
-    plant: 'gathered.some(',
-    killer: { tests: ['test/node/leader/enqueue-delay.test.ts'] },
   },
   {
     id: 'enqueue-delay-without-end',

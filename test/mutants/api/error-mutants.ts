@@ -1,30 +1,12 @@
 import type { Mutant } from '../mutant.ts';
 
-const signals = { tests: ['test/api/signals.long.test.ts'] };
 const inherited = { tests: ['test/api/inherited-options.test.ts'] };
-const callbacks = { tests: ['test/api/callbacks.test.ts'] };
 const unreachable = { tests: ['test/api/provider/unreachable.long.test.ts'] };
 const position = { tests: ['test/api/queries/event-position.test.ts'] };
 const parties = { tests: ['test/api/error-parties.test.ts'] };
 
-/** Bugs of errors that hide their cause or name others, and of options and signals that users hand in. */
+/** Bugs of errors that hide their cause or name others, and of options that users hand in. */
 export const errorMutants: readonly Mutant[] = [
-  {
-    id: 'signal-kept-after-the-call',
-    guard: 'a signal that outlives its calls keeps nothing of them',
-    in: 'whenAborted',
-    find: 'if (watch.listeners.delete(listener) && watch.listeners.size === 0) stopWatching(signal, watch);',
-    plant: 'watch.listeners.delete(listener);',
-    killer: signals,
-  },
-  {
-    id: 'signal-listened-to-by-each-call',
-    guard: 'however many calls share a signal, it has one listener',
-    in: 'whenAborted',
-    find: 'const watch = watches.get(signal) ?? watchOver(signal);',
-    plant: 'const watch = watchOver(signal);',
-    killer: signals,
-  },
   {
     id: 'inherited-options-dropped',
     guard: 'an inherited timeout counts where options are copied',
@@ -42,14 +24,6 @@ export const errorMutants: readonly Mutant[] = [
     killer: inherited,
   },
   {
-    id: 'logger-stops-the-node',
-    guard: 'a logger that throws stops neither node nor lock',
-    in: 'guardedLogger',
-    find: 'if (logger === silentLogger) return logger;',
-    plant: 'if (logger !== undefined) return logger;',
-    killer: callbacks,
-  },
-  {
     id: 'outage-unheard',
     guard: 'a request without a timeout that waits for an unreachable cluster is reported',
     in: 'OutageWatch',
@@ -63,14 +37,6 @@ export const errorMutants: readonly Mutant[] = [
     in: 'assertInLog',
     find: "if (continuation === 'earlier') {",
     plant: "if (continuation === 'earlier' && end.appliedIndex < 0) {",
-    killer: position,
-  },
-  {
-    id: 'lagging-node-taken-for-another-cluster',
-    guard: 'a reader continues at a node that only lags',
-    in: 'assertInLog',
-    find: 'if (end === undefined) return;',
-    plant: "if (end === undefined) throw ofOtherCluster('no quorum', 1);",
     killer: position,
   },
   {

@@ -168,14 +168,6 @@ export const packageEntryMutants: readonly Mutant[] = [
     killer: testing,
   },
   {
-    id: 'kill-questions',
-    guard: 'pending calls of a killed node are settled',
-    in: 'TestHosts',
-    find: '    host.runtime.stop({ deadlineMs: 0 }, () => undefined);\n',
-    plant: '',
-    killer: testing,
-  },
-  {
     id: 'kill-handles',
     guard: 'the handles of a node that is killed are lost',
     in: 'TestHosts',

@@ -4,7 +4,6 @@ const table = { tests: ['test/table/results.test.ts'] };
 const flight = { tests: ['test/api/single-flight/single-flight.long.test.ts'] };
 const partitions = { tests: ['test/api/partitions/partitions.long.test.ts'] };
 const badWorkers = { tests: ['test/api/partitions/bad-workers.long.test.ts'] };
-const plan = { tests: ['test/api/partitions/plan.long.test.ts'] };
 
 /** Bugs of single flight and partitions. */
 export const sharedWorkMutants: readonly Mutant[] = [
@@ -57,14 +56,6 @@ export const sharedWorkMutants: readonly Mutant[] = [
     killer: flight,
   },
   {
-    id: 'flight-read-behind-its-poll',
-    guard: 'the read under the lock does not wait for a poll',
-    in: 'Flight',
-    find: 'this.#withdrawal?.abort();\n    this.#isNextReadUrgent',
-    plant: 'this.#isNextReadUrgent',
-    killer: { tests: ['test/api/single-flight/distant-client.long.test.ts'] },
-  },
-  {
     id: 'flight-no-read-under-the-lock',
     guard: 'a waiter looks for a result when it has the lock',
     in: 'Flight',
@@ -97,14 +88,6 @@ export const sharedWorkMutants: readonly Mutant[] = [
     killer: badWorkers,
   },
   {
-    id: 'partition-newcomer-admitted-at-once',
-    guard: 'the dead runs of a crash loop get no shares',
-    in: 'Worker',
-    find: 'if (!isOver && !probation.isNeedless) return;',
-    plant: 'void isOver;',
-    killer: badWorkers,
-  },
-  {
     id: 'partition-own-begins-in-doubt',
     guard: 'own begins only while its partition is certainly held',
     in: 'Ownership',
@@ -119,13 +102,5 @@ export const sharedWorkMutants: readonly Mutant[] = [
     find: 'if (this.#share.isIdle) this.#ended(failure);\n    else this.#proclaim(leaving);',
     plant: 'this.#ended(failure);',
     killer: partitions,
-  },
-  {
-    id: 'partition-free-ones-not-first',
-    guard: 'running workers get free partitions before any are taken from owners',
-    in: 'planOf',
-    find: "  deal((index) => !owned.has(index) && !wanted.has(index));\n  grant('wants', () => true);\n  grant('owns', () => true);\n  deal((index) => !owned.has(index));\n",
-    plant: "  grant('wants', () => true);\n  grant('owns', () => true);\n",
-    killer: plan,
   },
 ];

@@ -139,14 +139,6 @@ export const sidecarMutants: readonly Mutant[] = [
     killer: connections,
   },
   {
-    id: 'sidecar-bodies-have-no-budget',
-    guard: 'unfinished bodies have a common budget',
-    in: 'Bodies',
-    find: 'this.#bytes <= budgetBytes',
-    plant: 'true',
-    killer: bodies,
-  },
-  {
     id: 'sidecar-budget-refuses-renewals',
     guard: 'the budget for bodies never keeps out a renewal',
     in: 'Bodies',

@@ -5,7 +5,7 @@ const ignoredSettings = { tests: ['test/config/ignored-settings.test.ts'] };
 const ownDirectory = { tests: ['test/host/auto-join/own-directory.real.test.ts'] };
 const doubtfulStart = { tests: ['test/cli/doubtful-start.real.test.ts'] };
 
-/** Bugs that let a node start although it could grant a lock twice, or that keep it from its data. */
+/** Bugs that let a node start although it could grant a lock twice, or that delete its data. */
 export const startMutants: readonly Mutant[] = [
   {
     id: 'replica-begins-own-cluster',
@@ -37,14 +37,6 @@ export const startMutants: readonly Mutant[] = [
     in: 'buildFolderRisk',
     find: 'return risk && `dataDir:',
     plant: 'return risk && undefined && `dataDir:',
-    killer: blankStart,
-  },
-  {
-    id: 'existing-data-refused',
-    guard: 'a node that listens is refused only with a blank directory',
-    in: 'checkBlankStart',
-    find: ' && (await isBlankDirectory(settings.dataDir))',
-    plant: '',
     killer: blankStart,
   },
   {

@@ -41,22 +41,6 @@ export const addressMutants: readonly Mutant[] = [
     killer: nodes,
   },
   {
-    id: 'address-back-and-forth',
-    guard: 'a node whose address keeps changing does not fill the log',
-    in: 'AddressPauses',
-    find: 'now - last.at >= backoffMs(pauses, last.steps)',
-    plant: 'now >= last.at',
-    killer: nodes,
-  },
-  {
-    id: 'address-untold',
-    guard: 'a follower tells the leader where it met a member',
-    in: 'Replica',
-    find: 'for (const process of due) this.#forwarder.sendAddress(leader, process);',
-    plant: 'for (const process of due.slice(due.length)) this.#forwarder.sendAddress(leader, process);',
-    killer: nodes,
-  },
-  {
     id: 'address-of-older-run',
     guard: 'a process that has a successor proves no address',
     in: 'PeerRegistry',

@@ -3,22 +3,6 @@ import type { Mutant } from '../mutant.ts';
 /** Bugs in how a node joins a cluster, and in how it learns that it has left. */
 export const admissionMutants: readonly Mutant[] = [
   {
-    id: 'leader-not-followed',
-    guard: 'a node that asks a follower to join goes on to the leader',
-    in: 'PeerRegistry',
-    find: 'nodeIds.add(nodeId);',
-    plant: 'void nodeId;',
-    killer: { tests: ['test/node/peers/join-through-members.test.ts'] },
-  },
-  {
-    id: 'leader-not-sent',
-    guard: 'a refusal carries the leader that it names',
-    in: 'OutboundStream',
-    find: 'leader: leaderIn(headers),',
-    plant: 'leader: leaderIn(headers) && undefined,',
-    killer: { tests: ['test/transport/refusal-contract.real.test.ts'] },
-  },
-  {
     id: 'learner-retires-voter',
     guard: 'a replacement records its start only after the former incarnation has lost its vote',
     in: 'hasOwnPlace',

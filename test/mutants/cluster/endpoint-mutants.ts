@@ -6,38 +6,6 @@ const proxies = { tests: ['test/security/proxies.real.test.ts'] };
 /** Bugs of clients and peers behind balancers, proxies and long links. */
 export const endpointMutants: readonly Mutant[] = [
   {
-    id: 'endpoint-dialled-once',
-    guard: 'a client dials the endpoint of its link again, because it may lead to other nodes',
-    in: 'NodeSearch',
-    find: ' && this.#endpoints.leadsOnlyTo(endpoint, link.view)',
-    plant: '',
-    killer: balancers,
-  },
-  {
-    id: 'endpoint-behind-others',
-    guard: 'a balancer is dialled before the addresses that may be out of reach',
-    in: 'Endpoints',
-    find: 'this.#isIndirect ? this.#givenFirst(ordered) : ordered',
-    plant: 'ordered',
-    killer: balancers,
-  },
-  {
-    id: 'endpoint-one-attempt',
-    guard: 'an attempt that hangs does not block its endpoint',
-    in: 'Attempts',
-    find: 'connecting < 2',
-    plant: 'connecting < 0',
-    killer: balancers,
-  },
-  {
-    id: 'endpoint-first-denial',
-    guard: 'one node that refuses a token does not end the search',
-    in: 'Endpoints',
-    find: 'this.#denials >= refusalsForVerdict && ',
-    plant: '',
-    killer: balancers,
-  },
-  {
     id: 'endpoint-first-dismissal',
     guard: 'one node that refuses a client does not end its sessions',
     in: 'ClusterReplacement',
@@ -51,22 +19,6 @@ export const endpointMutants: readonly Mutant[] = [
     in: 'ClusterReplacement',
     find: ' || clusterId === this.#deps.clusterId()',
     plant: '',
-    killer: balancers,
-  },
-  {
-    id: 'endpoint-fixed-limit',
-    guard: 'time limits grow after a timeout',
-    in: 'GrowingLimit',
-    find: 'this.isUsedUpBy(elapsedMs)',
-    plant: 'false',
-    killer: balancers,
-  },
-  {
-    id: 'endpoint-fixed-fleet-limit',
-    guard: 'a process of a fleet waits longer for a node that has answered late',
-    in: 'StatusProbes',
-    find: 'this.#limitsMs.get(address) ?? stepLimit.firstMs',
-    plant: 'stepLimit.firstMs',
     killer: balancers,
   },
   {

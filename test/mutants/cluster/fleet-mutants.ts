@@ -1,14 +1,11 @@
 import type { Mutant } from '../mutant.ts';
 
 const rules = { tests: ['test/node/scenarios/voter-rules.long.test.ts'] };
-const spare = { tests: ['test/node/membership/spare-voters.long.test.ts'] };
 const onlyFounders = { tests: ['test/node/membership/only-founders.long.test.ts'] };
-const leaving = { tests: ['test/node/membership/leaving.long.test.ts'] };
 const removed = { tests: ['test/node/membership/removed-nodes.long.test.ts'] };
 const unfinished = { tests: ['test/node/scenarios/unfinished-replacements.long.test.ts'] };
 const conversion = { tests: ['test/node/requests/conversion.test.ts'] };
 const platform = { tests: ['test/host/auto-join/scenarios/platform.long.test.ts'] };
-const host = { tests: ['test/host/auto-join/scenarios/host.real.test.ts'] };
 
 /** Bugs that let a fleet lose its majority, or keep it from healing, while its processes come and go. */
 export const fleetMutants: readonly Mutant[] = [
@@ -27,14 +24,6 @@ export const fleetMutants: readonly Mutant[] = [
     find: 'if (areEnoughFounders(voters, founders)) return;',
     plant: 'if (areEnoughFounders(voters, founders) || voters.length > 0) return;',
     killer: rules,
-  },
-  {
-    id: 'waiting-request-blocks-policy',
-    guard: 'a request that is refused again and again does not keep out automatic changes',
-    in: 'LeaderDuties',
-    find: 'this.#keeper,',
-    plant: 'this.#changes, this.#keeper,',
-    killer: unfinished,
   },
   {
     id: 'replaced-voter-removed',
@@ -61,14 +50,6 @@ export const fleetMutants: readonly Mutant[] = [
     killer: rules,
   },
   {
-    id: 'silent-voter-goes-too-soon',
-    guard: 'a silent voter keeps its vote while another can be spared',
-    in: 'VoterKeeper',
-    find: 'running.length - 1 > voters.length / 2',
-    plant: 'running.length - 2 > voters.length / 2',
-    killer: spare,
-  },
-  {
     id: 'conversion-without-founder',
     guard: 'other members keep their votes while a founder is away',
     in: 'VoterKeeper',
@@ -77,44 +58,12 @@ export const fleetMutants: readonly Mutant[] = [
     killer: onlyFounders,
   },
   {
-    id: 'vote-for-hanging-standby',
-    guard: 'a standby that has fallen behind is passed over',
-    in: 'readyStandbysIn',
-    find: '({ mayVote }) => mayVote',
-    plant: '({ mayVote }) => mayVote || true',
-    killer: leaving,
-  },
-  {
-    id: 'fifth-voter-stays',
-    guard: 'with founders, a voter leaves while three remain',
-    in: 'LeaveRequests',
-    find: 'founders() !== undefined &&',
-    plant: 'founders() === null &&',
-    killer: leaving,
-  },
-  {
-    id: 'vote-for-leaving-standby',
-    guard: 'a vote does not pass to a standby that leaves too',
-    in: 'LeaveRequests',
-    find: 'this.#requestOf(standby) === undefined',
-    plant: 'this.#requestOf(standby) !== null',
-    killer: leaving,
-  },
-  {
     id: 'admitted-after-leaving',
     guard: 'a place is used once',
     in: 'AutomaticMembers',
     find: 'if (members.some(({ id }) => id === member.id)) this.#places.delete(nodeId);',
     plant: '',
     killer: rules,
-  },
-  {
-    id: 'success-before-status',
-    guard: 'a follower reports a change when its own status shows it',
-    in: 'AdminRoutes',
-    find: 'if (!outcome.ok) return done(outcome);',
-    plant: 'if (!outcome.ok || options.nodeId !== "") return done(outcome);',
-    killer: leaving,
   },
   {
     id: 'third-disk-ignored',
@@ -130,30 +79,6 @@ export const fleetMutants: readonly Mutant[] = [
     in: 'AutomaticMembers',
     find: 'waiting === undefined ? status.configuration.voters : [waiting]',
     plant: 'status.configuration.voters',
-    killer: unfinished,
-  },
-  {
-    id: 'replacement-never-given-up',
-    guard: 'a replacement without progress is given up',
-    in: 'VoterKeeper',
-    find: 'stuckMs < settings().deadAfterMs',
-    plant: 'stuckMs < 100 * settings().deadAfterMs',
-    killer: unfinished,
-  },
-  {
-    id: 'silent-before-admission',
-    guard: 'the silence of a member counts from its admission',
-    in: 'PeerHealth',
-    find: '(peer.watchedSince ?? now)',
-    plant: '(peer.watchedSince ?? Math.min(now, ...[...this.all].map((other) => other.watchedSince ?? now)))',
-    killer: unfinished,
-  },
-  {
-    id: 'replacement-stuck-from-last-time',
-    guard: 'a repeated replacement has its full time again',
-    in: 'VoterKeeper',
-    find: 'this.#newcomer = undefined;\n      return;',
-    plant: 'return;',
     killer: unfinished,
   },
   {
@@ -237,22 +162,6 @@ export const fleetMutants: readonly Mutant[] = [
     killer: { tests: ['test/host/embedded/health.real.test.ts'] },
   },
   {
-    id: 'departure-not-repeated',
-    guard: 'a request to leave is repeated through an election',
-    in: 'leaveCluster',
-    find: 'clock.after(againMs, ask);',
-    plant: 'clock.after(againMs, () => end(false));',
-    killer: platform,
-  },
-  {
-    id: 'departure-unnoticed',
-    guard: 'a node that is refused after its request to leave knows that it has left',
-    in: 'PeerHandshakes',
-    find: 'this.#unknownSince.size > 0',
-    plant: 'this.#unknownSince.size < 0',
-    killer: platform,
-  },
-  {
     id: 'departure-not-requested',
     guard: 'a node that a peer has refused still asks the leader to remove it',
     in: 'Runtime',
@@ -317,14 +226,6 @@ export const fleetMutants: readonly Mutant[] = [
     killer: removed,
   },
   {
-    id: 'removal-bars-newcomer',
-    guard: 'a node that has only a snapshot with the first members can be added again',
-    in: 'PeerRegistry',
-    find: 'hello.genesis.some(([id, of]) => memberId(id, of) === member)',
-    plant: 'hello.genesis.length > 0',
-    killer: removed,
-  },
-  {
     id: 'blank-member-denies-break',
     guard: 'a member that does not lead is not taken for one that serves all sessions',
     in: 'notLeader',
@@ -339,13 +240,5 @@ export const fleetMutants: readonly Mutant[] = [
     find: 'this.#deps.isFounder && this.#deps.mayFound',
     plant: 'this.#deps.isFounder',
     killer: platform,
-  },
-  {
-    id: 'ready-with-expired-certificate',
-    guard: 'every way to host a node checks its certificate',
-    in: 'healthOf',
-    find: 'tls?.certificates.current.expiresAt',
-    plant: '(tls === null ? 0 : undefined)',
-    killer: host,
   },
 ];

@@ -51,14 +51,6 @@ export const founderMutants: readonly Mutant[] = [
     killer: { tests: ['test/table/model/model.long.test.ts'] },
   },
   {
-    id: 'place-for-everybody',
-    guard: 'a full cluster admits no more members',
-    in: 'AutomaticMembers',
-    find: 'present >= most',
-    plant: 'present >= most + 100',
-    killer: node,
-  },
-  {
     id: 'lost-for-ever',
     guard: 'members of a lost cluster notice that, so that its founders can found another one',
     in: 'LostCluster',

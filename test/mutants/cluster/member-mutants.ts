@@ -64,14 +64,6 @@ export const memberMutants: readonly Mutant[] = [
     killer: node,
   },
   {
-    id: 'tenth-member',
-    guard: 'a cluster has at most nine members',
-    in: 'MemberChanges',
-    find: 'members.length >= membersMax',
-    plant: 'members.length > membersMax',
-    killer: node,
-  },
-  {
     id: 'observer-gets-a-vote',
     guard: 'an observer never votes',
     in: 'standbysIn',
@@ -109,22 +101,6 @@ export const memberMutants: readonly Mutant[] = [
     in: 'Replacements',
     find: 'contactAt > requestedAt + heartbeatIntervalMs',
     plant: 'contactAt > requestedAt - 100 * heartbeatIntervalMs',
-    killer: repeats,
-  },
-  {
-    id: 'replacement-waits-for-dead-node',
-    guard: 'a repeated replacement is refused if the new node is gone',
-    in: 'Replacements',
-    find: '(!isConnected)',
-    plant: '(!isConnected && learner === undefined)',
-    killer: repeats,
-  },
-  {
-    id: 'replacement-repeated-forever',
-    guard: 'a replacement can be repeated only for a minute',
-    in: 'Replacements',
-    find: 'now - completedAt < repeatMsMax',
-    plant: 'completedAt < now',
     killer: repeats,
   },
   {

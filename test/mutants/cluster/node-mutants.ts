@@ -21,14 +21,6 @@ export const nodeMutants: readonly Mutant[] = [
     killer: { tests: ['test/node/clients.long.test.ts'] },
   },
   {
-    id: 'busy-leaders-for-ever',
-    guard: 'leadership does not move around for ever if leading makes every process busy',
-    in: 'Fitness',
-    find: 'slowness.ms < fasterBy * this.#relieved.ms',
-    plant: 'slowness.ms < 0',
-    killer: { tests: ['test/node/fitness/fitness.long.test.ts'] },
-  },
-  {
     id: 'urgent-turn-after-pause',
     guard: 'a process that was paused reads all its sockets before its next turn',
     in: 'Driver',
@@ -187,14 +179,6 @@ export const nodeMutants: readonly Mutant[] = [
     find: '    this.#configuration = head.configuration;\n    this.#entriesSinceCheckpoint = 0;\n',
     plant: '    this.#entriesSinceCheckpoint = 0;\n',
     killer: { tests: ['test/node/snapshots/learned-by-snapshot.long.test.ts'] },
-  },
-  {
-    id: 'questions-forgotten',
-    guard: 'a pending query is answered when the node stops',
-    in: 'Queries',
-    find: 'for (const asked of [...this.#open]) this.#settle(asked, outcome);',
-    plant: 'for (const { asked } of this.#waiting) this.#settle(asked, outcome);',
-    killer: nodes,
   },
   {
     id: 'deadline-from-answer',

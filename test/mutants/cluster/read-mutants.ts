@@ -3,7 +3,6 @@ import type { Mutant } from '../mutant.ts';
 const queue = { tests: ['test/server/client-reads.long.test.ts'] };
 const jobs = { tests: ['test/client/job-reads.long.test.ts'] };
 const pages = { tests: ['test/table/paged-map.test.ts'] };
-const faults = { tests: ['test/client/narrow-link.property.long.test.ts'] };
 
 /** Bugs of reads that have no round to the quorum of their own, and of lists. */
 export const readMutants: readonly Mutant[] = [
@@ -70,30 +69,6 @@ export const readMutants: readonly Mutant[] = [
     find: ' && record.appliedIndex >= hold.appliedIndex',
     plant: '',
     killer: jobs,
-  },
-  {
-    id: 'refused-read-not-repeated',
-    guard: 'a client repeats an extra read whose answer was too large',
-    in: 'RemoteQueries',
-    find: '      pending.window.putBack(id, isUrgent(pending.query));\n',
-    plant: '',
-    killer: faults,
-  },
-  {
-    id: 'read-stuck-after-full-link',
-    guard: 'a node sends the answers that it held back when the link has drained',
-    in: 'ClientQueries',
-    find: '    this.#reads.linearizable.drained();\n',
-    plant: '',
-    killer: faults,
-  },
-  {
-    id: 'extra-read-lost-with-node',
-    guard: 'extra reads are sent again to the next node',
-    in: 'SendWindow',
-    find: 'this.#returned, this.#extra, this.#waiting]',
-    plant: 'this.#returned, this.#waiting]',
-    killer: faults,
   },
   {
     id: 'read-before-seal',

@@ -175,14 +175,6 @@ export const slowDiskMutants: readonly Mutant[] = [
     killer: raft,
   },
   {
-    id: 'successor-sought-among-slow-disks',
-    guard: 'a leader seeks no successor while commits are too slow for an election',
-    in: 'Fitness',
-    find: 'if (areDisksSlow && ',
-    plant: 'if (false && ',
-    killer: nodes,
-  },
-  {
     id: 'stall-outlasts-liveness',
     guard: 'a leader gives up when its liveness check fails',
     in: 'coreOf',

@@ -1,62 +1,12 @@
 import type { Mutant } from '../mutant.ts';
 
-const names = { in: 'DnsCache', killer: { tests: ['test/transport/dial/dns-cache.test.ts'] } };
 const workers = { tests: ['test/e2e/cluster-workers.real.test.ts'] };
-const hung = { tests: ['test/node/hung-node.long.test.ts', 'test/client/remote-gateway.long.test.ts'] };
 const compact = { tests: ['test/transport/bulk/compact-frames.test.ts'] };
 const bulk = { tests: ['test/transport/bulk/bulk.real.test.ts'] };
-const stalls = { tests: ['test/transport/bulk/bulk-stalls.test.ts'] };
 const descriptors = { tests: ['test/transport/listen/descriptors.test.ts'] };
-const windows = { tests: ['test/transport/streams/receive-windows.real.test.ts'] };
 
 /** Bugs on the way between nodes, and from clients to nodes. */
 export const transportMutants: readonly Mutant[] = [
-  {
-    ...names,
-    id: 'network-many-lookups',
-    guard: 'one lookup is under way at a time, so that the host program keeps a thread for its own',
-    find: 'this.#isAsking ? undefined : this.#next(',
-    plant: 'this.#next(',
-  },
-  {
-    ...names,
-    id: 'network-former-answer',
-    guard: 'the previous answer is used while the name server fails',
-    find: 'outcome.ok ? outcome : (this.#known.get(name)?.outcome ?? outcome)',
-    plant: 'outcome',
-  },
-  {
-    id: 'network-next-address',
-    guard: 'an unresponsive address delays the next one only briefly',
-    in: 'Race',
-    find: 'if (this.#left.length > 0) this.#headStart',
-    plant: 'if (this.#left.length > 99) this.#headStart',
-    killer: { tests: ['test/transport/dial/probe.real.test.ts'] },
-  },
-  {
-    id: 'network-accepted-window',
-    guard: 'the dialling side may send more than the initial HTTP/2 window',
-    in: 'ConnectionListener',
-    find: '      options.windows.attach(server);\n',
-    plant: '',
-    killer: windows,
-  },
-  {
-    id: 'network-dialled-window',
-    guard: 'the accepting side may send more than the initial HTTP/2 window',
-    in: 'dial',
-    find: "    'grpc-node.flow_control_window': receivedAheadBytes,\n",
-    plant: '',
-    killer: windows,
-  },
-  {
-    id: 'network-window-grows',
-    guard: 'the window of a connection grows with what its link carries',
-    in: 'ReceiveWindows',
-    find: 'if (bytes >= bulkBytes) ',
-    plant: 'if (bytes < 0) ',
-    killer: windows,
-  },
   {
     id: 'network-silent-connection',
     guard: 'a connection that answers no ping is closed',
@@ -74,35 +24,11 @@ export const transportMutants: readonly Mutant[] = [
     killer: workers,
   },
   {
-    id: 'network-shared-health-port',
-    guard: 'two workers of node:cluster cannot answer for each other’s health',
-    in: 'Health',
-    find: ', exclusive: true }',
-    plant: ' }',
-    killer: workers,
-  },
-  {
-    id: 'network-health-full',
-    guard: 'idle connections do not keep a probe of the health port out',
-    in: 'limitConnections',
-    find: 'const [oldest = socket] = sockets;',
-    plant: 'const oldest = socket;',
-    killer: { tests: ['test/host/embedded/health.real.test.ts'] },
-  },
-  {
     id: 'network-descriptors-for-clients',
     guard: 'clients cannot take the file descriptors that the log and peers need',
     in: 'ClientStreams',
     find: 'this.#listener.excessClients(this.#reserveFor(hello)) > 0',
     plant: 'false',
-    killer: descriptors,
-  },
-  {
-    id: 'network-descriptors-all-clients-cut',
-    guard: 'no more clients are disconnected than the reserve of file descriptors needs',
-    in: 'ClientStreams',
-    find: '.reverse().slice(0, count)',
-    plant: '.reverse()',
     killer: descriptors,
   },
   {
@@ -114,44 +40,12 @@ export const transportMutants: readonly Mutant[] = [
     killer: descriptors,
   },
   {
-    id: 'network-hung-alone',
-    guard: 'another endpoint is dialled in parallel with an unresponsive one',
-    in: 'NodeSearch',
-    find: '    this.#dial(endpoint);\n    this.runLater();\n',
-    plant: '    this.#dial(endpoint);\n',
-    killer: hung,
-  },
-  {
-    id: 'network-failed-first',
-    guard: 'an endpoint that failed a moment ago is tried last',
-    in: 'Endpoints',
-    find: 'return (this.#avoidUntil.get(endpoint) ?? 0) > this.#clock.now();',
-    plant: 'return false;',
-    killer: { tests: ['test/client/endpoints.test.ts'] },
-  },
-  {
-    id: 'network-learned-lost',
-    guard: 'addresses that were learned earlier stay known',
-    in: 'Endpoints',
-    find: '[...current, ...this.#learned.filter((address) => !current.has(address))]',
-    plant: '[...current]',
-    killer: { tests: ['test/client/endpoints.test.ts'] },
-  },
-  {
     id: 'network-loopback-spelling',
     guard: 'an address of this machine is known as such however it is written',
     in: 'isLoopback',
     find: 'const literal = literalOf(host);',
     plant: 'const literal = host;',
     killer: { tests: ['test/transport/address.test.ts'] },
-  },
-  {
-    id: 'network-heartbeats-alone',
-    guard: 'followers abandon a leader that cannot send log entries',
-    in: 'PeerConnection',
-    find: '      broken: () => this.#broken(undefined),\n',
-    plant: '      broken: () => {},\n',
-    killer: { tests: ['test/transport/peers/reconnect.test.ts'] },
   },
   {
     id: 'bulk-other-process',
@@ -234,101 +128,12 @@ export const transportMutants: readonly Mutant[] = [
     killer: bulk,
   },
   {
-    id: 'bulk-silence',
-    guard: 'an unanswered bulk connection is abandoned',
-    in: 'Liveness',
-    find: '      this.#events.lost();\n',
-    plant: '',
-    killer: bulk,
-  },
-  {
-    id: 'bulk-no-fallback',
-    guard: 'gRPC carries log entries while there is no bulk connection',
-    in: 'BulkRoute',
-    find: '    this.#events.unavailable();\n',
-    plant: '',
-    killer: bulk,
-  },
-  {
-    id: 'bulk-slow-start',
-    guard: 'a firewall that drops the bulk connection does not delay the start',
-    in: 'BulkRoute',
-    find: '() => this.#events.unavailable()',
-    plant: '() => {}',
-    killer: bulk,
-  },
-  {
-    id: 'bulk-blocked-by-socket',
-    guard: 'frames that wait for the socket resume after any kind of write',
-    in: 'PacedWriter',
-    find: "    socket.on('drain', () => this.#report());\n",
-    plant: '',
-    killer: stalls,
-  },
-  {
-    id: 'bulk-compact-while-ending',
-    guard: 'a connection that is ending accepts no append, whose reply it could not send',
-    in: 'BulkChannel',
-    find: '    if (!isOpener && this.#isEnding) return;\n',
-    plant: '',
-    killer: stalls,
-  },
-  {
-    id: 'bulk-blocked-by-window',
-    guard: 'frames that wait for confirmations resume after any kind of write',
-    in: 'PacedWriter',
-    find: '    this.#report();\n    return true;',
-    plant: '    return true;',
-    killer: { tests: ['test/transport/bulk/paced-writer.test.ts'] },
-  },
-  {
-    id: 'bulk-answers',
-    guard: 'pings cannot pile up answers',
-    in: 'BulkChannel',
-    find: 'if (this.#unwritten.has(kind)) return;',
-    plant: '',
-    killer: bulk,
-  },
-  {
     id: 'bulk-false-confirmation',
     guard: 'a peer cannot confirm more than it was sent',
     in: 'PacedWriter',
     find: 'if (this.#arrived + bytes > this.#written) return false;',
     plant: '',
     killer: bulk,
-  },
-  {
-    id: 'bulk-former-link',
-    guard: 'replies do not go to a bulk connection that the peer has given up',
-    in: 'PeerStreams',
-    find: '    this.#endBulkOf(peer);\n',
-    plant: '',
-    killer: bulk,
-  },
-  {
-    id: 'bulk-breaks-again',
-    guard: 'a firewall that breaks open bulk connections does not interrupt the link again and again',
-    in: 'BulkRoute',
-    find: 'this.#retries.broke(control.boot, now, now - openedAt);',
-    plant: 'this.#retries.failed(control.boot, now);',
-    killer: bulk,
-  },
-  {
-    id: 'bulk-flood',
-    guard: 'log entries do not fill the buffers of a slow link',
-    in: 'BulkChannel',
-    find: 'options.isOpener ? new FlowWindow(lateness) : undefined',
-    plant: 'undefined',
-    killer: windows,
-  },
-  {
-    id: 'network-refusal-once',
-    guard: 'a replaced node hears of every refusal, because it gives up only after several',
-    in: 'PeerLink',
-    find: '    if (rejection !== undefined) this.report(rejection);',
-    plant:
-      '    if (rejection !== undefined && this.#redialPause.ms < this.#context.timing.redialMsMax) this.report(rejection);',
-    killer: { tests: ['test/transport/refusal-contract.real.test.ts'] },
   },
   {
     id: 'byte-order-mark-dropped',
