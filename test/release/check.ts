@@ -9,7 +9,7 @@ export interface Settings {
 }
 
 /** Says what this machine lacks, or returns undefined. */
-export type Need = (settings: Settings) => string | undefined;
+export type Need = (settings: Settings) => string | undefined | Promise<string | undefined>;
 
 export interface Check {
   readonly name: string;

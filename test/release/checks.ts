@@ -120,7 +120,7 @@ export const checks: readonly Check[] = [
     name: 'namespaces',
     about: "the chaos tool's network namespaces",
     command: 'npx vitest run test/chaos/namespaces',
-    needs: [root, program('ip'), program('nft'), networkNamespaces],
+    needs: [networkNamespaces],
   },
   {
     name: 'chaos-mutants',

@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { missingForNamespaces } from '../chaos/namespaces/missing.ts';
 import { findProgram } from '../support/find-program.ts';
 import type { Need } from './check.ts';
 
@@ -16,8 +17,10 @@ export const containerEngine: Need = () => {
   return succeeds('docker', 'compose', 'version') ? undefined : '`docker compose` is missing';
 };
 
-export const networkNamespaces: Need = () =>
-  succeeds('unshare', '--net', 'true') ? undefined : 'no network namespace can be made';
+export const networkNamespaces: Need = async () => {
+  const missing = await missingForNamespaces();
+  return missing.length === 0 ? undefined : `it needs ${missing.join(', ')}`;
+};
 
 export const glibcOfFuzzer: Need = ({ fuzzNode }) => {
   const question = 'process.report.getReport().header.glibcVersionRuntime ?? ""';

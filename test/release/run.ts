@@ -19,12 +19,13 @@ export async function runCheck(check: Check, run: Run): Promise<void> {
   using reservation = results.reserve(name);
   if (reservation === undefined) return;
 
-  const unmet = (needs: readonly Need[] = []): string[] => needs.flatMap((need) => need(settings) ?? []);
+  const unmet = async (needs: readonly Need[] = []): Promise<string[]> =>
+    (await Promise.all(needs.map((need) => need(settings)))).filter((lack) => lack !== undefined);
   const earlier = results.get(name);
-  const lacks = unmet(check.wants);
+  const lacks = await unmet(check.wants);
   const minutes = check.isOpenEnded ? settings.minutes : undefined;
   if (hasPassed(earlier, minutes, lacks)) return;
-  const missing = unmet(check.needs);
+  const missing = await unmet(check.needs);
   if (missing.length > 0) {
     // A skip must not hide a failure.
     if (earlier === undefined || earlier.kind === 'skipped') results.set(name, { kind: 'skipped', lacks: missing });
