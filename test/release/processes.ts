@@ -16,25 +16,30 @@ export async function runCommand(command: string, options: SpawnOptions, abort: 
   using _listener = addAbortListener(abort, aborted.resolve);
   await Promise.race([exited, aborted.promise]);
 
-  const living = (): readonly number[] => processesOf(Number(child.pid), `CHECK_ID=${id}`);
-  for (const pid of living()) send(pid, 'SIGTERM');
+  // A signal to a group also reaches a process that is just being started.
+  const living = (): readonly number[] => groupsOf(Number(child.pid), `CHECK_ID=${id}`);
+  for (const group of living()) send(group, 'SIGTERM');
   const killAtMs = performance.now() + graceMs;
   for (let left = living(); left.length > 0; left = living()) {
-    if (performance.now() > killAtMs) for (const pid of left) send(pid, 'SIGKILL');
+    if (performance.now() > killAtMs) for (const group of left) send(group, 'SIGKILL');
     await pause(100);
   }
   const [code, signal] = await exited;
   return code ?? signal;
 }
 
-/** A daemon such as PM2's leaves the session but keeps the variable, and some tests start processes without any variables. */
-function processesOf(session: number, variable: string): readonly number[] {
-  const belongs = (pid: number): boolean => {
+/**
+ * The groups of the living processes that are in the session or have the variable. A daemon such as PM2's leaves the
+ * session, and some tests start processes without any variables.
+ */
+function groupsOf(session: number, variable: string): readonly number[] {
+  const groupOf = (pid: number): readonly number[] => {
     const stat = procFile(pid, 'stat');
-    const [state, , , ownSession] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return state !== 'Z' && (Number(ownSession) === session || procFile(pid, 'environ').split('\0').includes(variable));
+    const [state, , group, ownSession] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    const belongs = Number(ownSession) === session || procFile(pid, 'environ').split('\0').includes(variable);
+    return belongs && state !== 'Z' && Number(group) > 1 ? [Number(group)] : [];
   };
-  return readdirSync('/proc').map(Number).filter(Number.isInteger).filter(belongs);
+  return [...new Set(readdirSync('/proc').map(Number).filter(Number.isInteger).flatMap(groupOf))];
 }
 
 /** Empty if the process has ended, or is another user's. */
@@ -46,9 +51,9 @@ function procFile(pid: number, name: string): string {
   }
 }
 
-function send(pid: number, signal: NodeJS.Signals): void {
+function send(group: number, signal: NodeJS.Signals): void {
   try {
-    process.kill(pid, signal);
+    process.kill(-group, signal);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
   }
