@@ -69,6 +69,7 @@ async function runAll(checks: readonly Check[], run: Run): Promise<void> {
 function abortAtSignal(): AbortSignal {
   const interruption = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interruption.abort());
+  interruption.signal.addEventListener('abort', () => console.log('Stopping, which can take a minute.'));
   return interruption.signal;
 }
 
