@@ -58,8 +58,8 @@ export const sharedNodeMutants: readonly Mutant[] = [
     id: 'sharing-files-of-blank-node',
     guard: 'a process that has found a blank node holds its files once it is served',
     in: 'SharedNode',
-    find: 'this.#holdServedFiles().then(() => this.gateway',
-    plant: 'Promise.resolve().then(() => this.gateway',
+    find: 'this.#holdServedFiles().then(opened)',
+    plant: 'Promise.resolve().then(opened)',
     killer: replaced,
   },
   {
