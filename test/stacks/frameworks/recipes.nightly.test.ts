@@ -1,13 +1,23 @@
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { Holdfast, type HoldfastProvider } from 'holdfast';
-import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import type { HoldfastProvider } from 'holdfast';
+import { beforeAll, expect, it } from 'vitest';
 import { document } from '../../docs/markdown.ts';
 import { userProject } from '../../runtimes/user-project.ts';
-import { temporaryDirectory } from '../../support/directory.ts';
 import { freePorts } from '../../support/ports.ts';
 import { redisServer } from '../../support/servers.ts';
-import { type Ending, runToEnd, Subprocess } from '../../support/subprocess.ts';
+import { type Ending, Subprocess } from '../../support/subprocess.ts';
+import {
+  build,
+  env,
+  everySecond,
+  expectFinishedRequest,
+  installForBuilds,
+  listening,
+  movedOutput,
+  slotsOf,
+  twoOfThree,
+} from '../web/built-servers.ts';
 import {
   answers,
   application,
@@ -23,46 +33,7 @@ import {
 
 const project = userProject('stacks-frameworks', new URL('project', import.meta.url));
 const modules = join(project.path, 'node_modules');
-beforeAll(() => {
-  project.install();
-  // Builds do not follow links out of their project, so this one has the dependencies of Holdfast itself.
-  rmSync(join(modules, 'holdfast/node_modules'), { recursive: true });
-});
-
-/** Without `CI` and `TEST`, which switch off the graceful stop of Nitro. */
-const env = { PATH: process.env['PATH'], NEXT_TELEMETRY_DISABLED: '1', DO_NOT_TRACK: '1' };
-const listening = (port: number) => ({ ...env, HOST: '127.0.0.1', HOSTNAME: '127.0.0.1', PORT: `${port}` });
-
-async function build(args: readonly string[], cwd: string): Promise<void> {
-  const { code, stdout, stderr } = await runToEnd(args, { cwd, env });
-  expect(code, stdout + stderr).toBe(0);
-}
-
-/** Three members, of which this process runs two. The variables make a server the third. */
-async function twoOfThree(): Promise<{ readonly node: HoldfastProvider; readonly variables: Files }> {
-  const [a = '', b = '', c = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const members = { a, b, c };
-  const { path } = temporaryDirectory({ removedBy: onTestFinished });
-  const open = async (nodeId: 'a' | 'b'): Promise<HoldfastProvider> => {
-    const node = await Holdfast.open({
-      nodeId,
-      listen: members[nodeId],
-      members,
-      dataDir: join(path, nodeId),
-      waitForLeader: false,
-    });
-    onTestFinished(() => node.close());
-    return node;
-  };
-  const [node] = await Promise.all([open('a'), open('b')]);
-  const variables = {
-    HOLDFAST_NODE_ID: 'c',
-    HOLDFAST_LISTEN: c,
-    HOLDFAST_MEMBERS: `a=${a},b=${b},c=${c}`,
-    HOLDFAST_DATA_DIR: join(path, 'c'),
-  };
-  return { node, variables };
-}
+beforeAll(() => installForBuilds(project));
 
 /** The server gets SIGTERM during a request and a batch. The batch ends last, when only the recipe keeps the process alive. */
 async function expectGracefulStop(
@@ -149,14 +120,41 @@ it('a built Nitro server with a node finishes its request and its batch at SIGTE
   const cwd = application(project.path, filesOf(document('docs/nitro.md')));
   await compile(cwd, '--noEmit');
   await build([join(modules, '.bin/nitro'), 'build'], cwd);
-  // Elsewhere, the output finds only the packages that the build has copied.
-  const output = join(temporaryDirectory({ removedBy: onTestFinished }).path, 'output');
-  renameSync(join(cwd, '.output'), output);
+  const output = movedOutput(cwd);
   const [{ node, variables }, [port = 0]] = await Promise.all([twoOfThree(), freePorts(1)]);
   const settings = { ...listening(port), ...variables, NODE_ENV: 'production', SERVER_SHUTDOWN_TIMEOUT: '20' };
   await using server = new Subprocess(['server/index.mjs'], { cwd: output, env: settings });
 
   await expectGracefulStop(server, port, node, 0);
+});
+
+it('two Nitro servers run each slot of the scheduled task once, but both run it with scheduledTime', async () => {
+  const { address } = await cluster();
+  const recipe = filesOf(document('docs/nitro.md'));
+  const unrounded = (recipe['tasks/report.ts'] ?? '')
+    .replace('run()', 'run({ payload })')
+    .replace(/const slot = .*/, 'const slot = Number(payload.scheduledTime);')
+    .replace(/'report', slot, writeReport/, "'unrounded', slot, () => console.log('unrounded ' + slot)");
+  const files = {
+    ...recipe,
+    'locks.ts': `import { Holdfast } from 'holdfast';
+export const holdfast = await Holdfast.connect({ endpoints: ['${address}'] });`,
+    'tasks/unrounded.ts': unrounded,
+  };
+  const cwd = application(project.path, files, { ...everySecond, ": 'report' }": ": ['report', 'unrounded'] }" });
+  await build([join(modules, '.bin/nitro'), 'build'], cwd);
+  const [a = 0, b = 0] = await freePorts(2);
+  await using first = new Subprocess(['.output/server/index.mjs'], { cwd, env: listening(a) });
+  await using second = new Subprocess(['.output/server/index.mjs'], { cwd, env: listening(b) });
+  const secondsOf = (server: Subprocess): number[] =>
+    slotsOf(server, 'unrounded').map((slot) => Math.floor(slot / 1_000));
+  const reports = (): number[] => [first, second].flatMap((server) => slotsOf(server, 'report'));
+
+  await expect.poll(() => secondsOf(first).filter((at) => secondsOf(second).includes(at)).length).toBeGreaterThan(2);
+  await expect.poll(() => reports().length).toBeGreaterThan(2);
+
+  expect(reports().filter((slot) => slot % 1_000 !== 0)).toEqual([]);
+  expect(reports()).toEqual([...new Set(reports())]);
 });
 
 it('a built SvelteKit server with a prerendered page finishes its request at SIGTERM, and exits', async () => {
@@ -185,19 +183,8 @@ export default { plugins: [sveltekit({ adapter: adapter() })] };`,
   await compile(cwd, '--noEmit');
   const [{ node, variables }, [port = 0]] = await Promise.all([twoOfThree(), freePorts(1)]);
   await using server = new Subprocess(['build/index.js'], { cwd, env: { ...listening(port), ...variables } });
-  await node.createLock('ready').use(() => undefined);
-  await expectLockedRoute(server, port);
-  const request = shipAt(port, '7');
-  await printed(server, 'begins order 7');
 
-  server.signal('SIGTERM');
-  await whileRunning(server, 'the end of its listener', async () => !(await answers(port)));
-  server.child.stdin?.end('order 7\n');
-
-  expect(await (await request).json()).toEqual({ shipped: '7' });
-  expect(await server.end()).toBe(0);
-  expect(server.out).toContain('ends order 7 under its lock');
-  expect((await node.inspect('orders/7')).holders).toEqual([]);
+  await expectFinishedRequest(server, port, node);
 });
 
 const main = `import './worker.ts';

@@ -20,7 +20,7 @@ export const filesOf = (page: Document): Files =>
   );
 
 /** What the recipes leave to their reader. Each piece of work prints its begin and its end, and lasts until a line names it. */
-const work = `
+export const work = `
 import { createInterface } from 'node:readline';
 import type { LockHandle } from 'holdfast';
 
@@ -37,6 +37,7 @@ async function perform(what: string, handle: LockHandle): Promise<void> {
 
 export const ship = (id: string, handle: LockHandle): Promise<void> => perform('order ' + id, handle);
 export const runBatch = (handle: LockHandle): Promise<void> => perform('a batch', handle);
+export const writeReport = (): string => 'written';
 `;
 
 const compilerOptions = {
@@ -54,7 +55,7 @@ export function application(project: string, files: Files, moved: Files = {}): s
   const folder = mkdtempSync(join(project, 'application-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const given = { 'package.json': '{ "type": "module" }', 'tsconfig.json': JSON.stringify({ compilerOptions }) };
-  const places = new RegExp(Object.keys(moved).join('|') || '(?!)', 'g');
+  const places = new RegExp(Object.keys(moved).map(RegExp.escape).join('|') || '(?!)', 'g');
   for (const [name, text] of Object.entries({ ...given, 'work.ts': work, ...files })) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(
