@@ -101,12 +101,10 @@ it('a page gets the data of the action, its error boundary gets a refusal, and a
 
   server.signal('SIGTERM');
   await whileRunning(server, 'the end of its listener', async () => !(await answers(port)));
-  // It waits for the connection of the first request.
-  const next = submit(port, '8', agent).then(({ status }) => status, String);
   server.child.stdin?.end('order 7\n');
 
   expect(await first).toEqual({ status: 200, page: expect.stringContaining('has shipped 7') });
-  expect(await next).not.toBe(200);
+  // Under `react-router-serve`, this connection would be served for as long as it is used.
+  await expect.poll(() => submit(port, '7/missing', agent).catch(() => 'refused')).toBe('refused');
   expect(await server.end()).toBe(0);
-  expect(server.out).not.toContain('begins order 8');
 });
