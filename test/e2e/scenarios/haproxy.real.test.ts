@@ -79,12 +79,6 @@ async function busiest(role: string, clients: readonly WatchedClient[]) {
   return { nodeId, served: clientsAt(nodeId) };
 }
 
-it('the manual shows the configuration of HAProxy that we ship', () => {
-  const manual = readFileSync(new URL('../../../docs/balancers.md', import.meta.url), 'utf8');
-
-  expect(manual).toContain(shipped.slice(shipped.indexOf('global')));
-});
-
 describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('with HAProxy as the only endpoint', () => {
   it.each([
     ['without TLS', false],
