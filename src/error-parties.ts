@@ -58,9 +58,8 @@ export function withoutParties(error: Error): Record<string, unknown> {
   const view = Object.create(error);
   // With `toJSON`, some serializers would go on calling it for ever.
   for (const name of [...Object.keys(partyFields), 'toJSON']) Object.defineProperty(view, name, { value: undefined });
-  const seen = new Set<object>([error]);
   return withFieldsOf(error, view, (name, value) =>
-    name === 'cause' || [value].flat().some(Error.isError) ? harmlessPartOf(value, seen) : value,
+    name === 'cause' ? harmlessPartOf(value, new Set([error])) : asJson(value, error),
   );
 }
 
@@ -76,7 +75,7 @@ export function partiesText(parties: Parties & object): string {
 }
 
 /**
- * Loggers print causes and attached errors too, and any object in them may hold an error with parties. So a copy keeps only simple values and
+ * Loggers print causes too, and any object in a cause may hold an error with parties. So a copy keeps only simple values and
  * further errors, each of them once.
  */
 function harmlessPartOf(value: unknown, seen: Set<object>): unknown {
@@ -87,6 +86,23 @@ function harmlessPartOf(value: unknown, seen: Set<object>): unknown {
   if (!Error.isError(value)) return undefined;
   return withFieldsOf(value, Object.create(Error.prototype), (_name, field) => harmlessPartOf(field, seen));
 }
+
+/** An object that a program has attached to the error. Errors in it hide their parties only from JSON. Undefined if it has no JSON. */
+function asJson(value: unknown, error: Error): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (serializing.has(error)) return undefined;
+  serializing.add(error);
+  try {
+    return JSON.parse(JSON.stringify(value));
+  } catch {
+    return undefined;
+  } finally {
+    serializing.delete(error);
+  }
+}
+
+/** An attached object can lead back to its error. */
+const serializing = new Set<Error>();
 
 /** Limits the work for a cause, in objects. */
 const causesMax = 100;

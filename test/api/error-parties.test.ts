@@ -114,7 +114,7 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
       Object.assign(new Error('refused'), { options: { cause: error } }),
     ];
     const wrappers = [error, neutralized(error), ...causes.map((cause) => new CancelledError('cancelled', { cause }))];
-    wrappers.push(Object.assign(new CancelledError('cancelled'), { previous: error, attempts: [error] }));
+    wrappers.push(Object.assign(new CancelledError('cancelled'), { previous: error, attempts: [{ reason: error }] }));
     for (const each of wrappers) {
       const view = Object(each).toJSON();
       expect([loggedByNest(each), loggedByPino(view), inspect(view, { depth: 9 })].flatMap(namedIn)).toEqual([]);
@@ -130,6 +130,7 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
 
 it('the JSON of an error keeps its other fields, also those that a program has added', () => {
   const error = Object.assign(new TimeoutError('late', { position: 2 }), { orderId: 7 });
+  Object.assign(error, { tries: [new Error('failed'), { id: 7 }] });
 
   expect(JSON.parse(JSON.stringify(error))).toEqual({
     code: 'TIMEOUT',
@@ -137,6 +138,7 @@ it('the JSON of an error keeps its other fields, also those that a program has a
     retryable: true,
     position: 2,
     orderId: 7,
+    tries: [{}, { id: 7 }],
   });
 });
 
@@ -171,7 +173,7 @@ it('an error can be serialized whatever its cause is', () => {
 
 it('an error that is a cause of itself can be serialized', () => {
   const error = new SessionExpiredError('ended', { by });
-  error.cause = new Error('failed', { cause: error });
+  Object.assign(error, { cause: new Error('failed', { cause: error }), context: { error } });
 
   expect(inspect(error.toJSON())).not.toContain(by.actor);
 });
