@@ -4,7 +4,7 @@ import { clusterWith } from '../node/member-cluster.ts';
 
 it('the entries that date changes of the members do not fill the log while a change is refused', () => {
   const cluster = clusterWith(['a', 'b', 'c', 'd', 'e']);
-  const leader = cluster.runtime(cluster.leader());
+  const leader = cluster.runtime(cluster.leader() ?? '');
   const [lost = '', moved = ''] = cluster.followers();
   cluster.kill(lost);
   cluster.disks.set(lost, new MemoryDisk());
