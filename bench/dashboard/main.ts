@@ -15,6 +15,8 @@ interface Waits {
   readonly hasOwners: boolean;
   /** The lock for which the holder of this one waits. Both are numbers. */
   readonly targetOf: (held: number) => number;
+  /** How many locks it asks for at once, from that one on. Default 1. */
+  readonly partsOf?: (held: number) => number;
 }
 
 const kinds: Readonly<Record<string, Waits>> = {
@@ -22,6 +24,12 @@ const kinds: Readonly<Record<string, Waits>> = {
   owners: { hasOwners: true, targetOf: (held) => held + 1_001 },
   'ten queues': { hasOwners: true, targetOf: (held) => 1_001 + (held % 10) },
   'chains of five': { hasOwners: true, targetOf: (held) => held + (held % 5 === 4 ? 1_001 : 1) },
+  // The first ten wait longest, each for a lock whose holder is at the end of the five queues.
+  'ten behind 490 requests for five locks': {
+    hasOwners: true,
+    targetOf: (held) => (held < 10 ? waiters - 1 - held : 1_001),
+    partsOf: (held) => (held < 10 ? 1 : 5),
+  },
 };
 
 interface Subject {
@@ -44,16 +52,21 @@ async function start(release: string | undefined, waits: Waits, stack: AsyncDisp
   return { pid, ask };
 }
 
-async function fill(clients: readonly HoldfastClient[], { hasOwners, targetOf }: Waits): Promise<void> {
-  const acquire = (task: number, lock: number, onQueued?: () => void): Promise<unknown> | undefined =>
-    clients[task % processes]?.acquireLock(`order/${lock}`, {
-      owner: hasOwners ? `task-${task}` : undefined,
-      onQueued,
-    });
+async function fill(clients: readonly HoldfastClient[], { hasOwners, targetOf, partsOf }: Waits): Promise<void> {
+  const acquire = (task: number, first: number, count = 1, onQueued?: () => void): Promise<unknown> | undefined => {
+    const client = clients[task % processes];
+    const options = { owner: hasOwners ? `task-${task}` : undefined, onQueued };
+    if (count === 1) return client?.acquireLock(`order/${first}`, options);
+    const parts = Array.from({ length: count }, (_, at) => ({ lock: `order/${first + at}` }));
+    return client?.acquireAll(parts, options);
+  };
   await Promise.all(Array.from({ length: locks }, (_, at) => acquire(at, at)));
   const wait = (at: number): Promise<void> =>
-    new Promise((queued, reject) => acquire(at, targetOf(at), () => queued())?.catch(reject));
-  await Promise.all(Array.from({ length: waiters }, (_, at) => wait(at)));
+    new Promise((queued, reject) => acquire(at, targetOf(at), partsOf?.(at), () => queued())?.catch(reject));
+  // Ten at a time, so that the queues are in the order of the tasks.
+  for (let first = 0; first < waiters; first += processes) {
+    await Promise.all(Array.from({ length: processes }, (_, at) => wait(first + at)));
+  }
 }
 
 /** The processor time of all threads so far, in milliseconds. */

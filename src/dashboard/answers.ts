@@ -60,7 +60,7 @@ export type ChainParty = Pick<Party, 'session' | 'label' | 'owner' | 'lease'>;
 export interface ChainStep {
   readonly waiter: ChainParty;
   readonly lock: string;
-  readonly blocker:
+  readonly blocker: /** `holding`: how many holders are in the way. 1,000 means at least so many. */
     | { readonly kind: 'holder'; readonly holder: ChainParty; readonly holding: number }
     /** No holder excludes the request, but it is not its turn. */
     | { readonly kind: 'queue'; readonly ahead: ChainParty }
@@ -78,7 +78,7 @@ export interface Chain {
    * - `blocker`: the last blocker waits for nothing.
    * - `deadlock`: the chain leads into a cycle that no other holder can end.
    * - `cycle`: it leads into one that another holder can end.
-   * - `cut`: it may go on, but that would take too many reads.
+   * - `cut`: it may go on, but that would take too many reads or steps.
    * - `no-owner`: the process of the last holder waits for `lock`, and only owners would tell whether in the same task.
    */
   readonly end:

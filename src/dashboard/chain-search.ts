@@ -1,19 +1,20 @@
 import type { LockInspection } from '../api/queries/index.ts';
 import type { Chain } from './answers.ts';
+import { ChainReach } from './chain-reach.ts';
 import type { LockReads } from './lock-reads.ts';
 import type { OpenWaits } from './open-waits.ts';
-import { requestKeyOf, type WaiterView } from './parties.ts';
-import { type Path, type Place, taskOf, WaitGraph } from './wait-graph.ts';
-import type { WaitIndex } from './wait-index.ts';
-
-/** The most locks that the chains of one answer lead through. A deadlock among them can have each read twice. */
-const locksMax = 40;
+import { requestKeyOf } from './parties.ts';
+import { blockedAmong, type Path, type Place, WaitGraph } from './wait-graph.ts';
+import type { KnownWait, WaitIndex } from './wait-index.ts';
 
 /**
  * Events do not name owners, so a queue is read once after each new request. This is the most queues that are read for that
  * in one answer. The next answers go on with the others.
  */
 const unreadMax = 100;
+
+/** The most locks that one answer reads to tell which one keeps a request without an owner waiting. */
+const partsReadMax = 64;
 
 interface ChainSearchDeps {
   readonly reads: LockReads;
@@ -24,17 +25,12 @@ interface ChainSearchDeps {
   readonly newAfter: number;
 }
 
-/** What the search for one chain has seen. */
-interface Progress {
-  /** By lock: how many requests of its queue were followed. */
-  readonly followed: Map<string, number>;
-  isWhole: boolean;
-}
+const cut = { kind: 'cut' } as const;
 
-/** Reads the locks that requests wait for, directly or through others, and finds their chains. Use it for one answer. */
+/** Finds the chains of waiting requests. Use it for one answer. */
 export class ChainSearch {
   readonly #deps: ChainSearchDeps;
-  readonly #names = new Set<string>();
+  readonly #partsRead = new Set<string>();
   #index: WaitIndex | undefined;
   /** Resolves to whether the owners of all waits are known. */
   #ownersRead: Promise<boolean> | undefined;
@@ -45,27 +41,23 @@ export class ChainSearch {
 
   /** Adds the chain to each of these requests. Their locks must be from `reads`. */
   async chainsOf(starts: readonly Place[]): Promise<readonly (Place & { readonly chain: Chain })[]> {
-    for (const { lock } of starts) this.#names.add(lock.name);
-    // Side by side, so that one long chain does not use up the reads of the others.
-    const searches = await Promise.all(
-      starts.map(async (start) => {
-        const progress: Progress = { followed: new Map(), isWhole: true };
-        await this.#follow(start.lock.name, (waiter) => waiter === start.waiter, progress);
-        return { start, ...progress };
-      }),
-    );
-    const locks = [...this.#names].map(async (name) => {
-      const lock = await this.#deps.reads.of(name);
-      const count = Math.max(...searches.map(({ followed }) => followed.get(name) ?? 0));
-      return { ...lock, queue: lock.queue.slice(0, count) };
+    const { reads, waits } = this.#deps;
+    // Otherwise a request for several locks could lack one of them.
+    await Promise.all(waits.doubted.map((name) => reads.of(name)));
+    const reach = new ChainReach({
+      reads,
+      index: () => this.#waitIndex,
+      readOwners: () => (this.#ownersRead ??= this.#readOwners()),
     });
-    const graph = new WaitGraph(await Promise.all(locks));
+    const graph = new WaitGraph(await reach.from(starts));
     const lasting = starts.some(({ waiter }) => graph.isStuck(waiter)) ? await this.#lastingPartOf(graph) : graph;
-    return searches.map(({ start, isWhole }) => {
+    const chains = starts.map(async (start) => {
       const path = graph.pathFrom(start);
-      const isSure = path.end === 'deadlock' ? lasting.isStuck(start.waiter) : isWhole;
-      return { ...start, chain: { steps: path.steps, skipped: 0, end: isSure ? this.#endOf(path) : { kind: 'cut' } } };
+      const isSure = path.end === 'deadlock' ? lasting.isStuck(start.waiter) : reach.isWhole(start.lock.name);
+      const end = isSure ? await this.#endOf(path) : cut;
+      return { ...start, chain: { steps: path.steps, skipped: 0, end } };
     });
+    return await Promise.all(chains);
   }
 
   get #waitIndex(): WaitIndex {
@@ -73,41 +65,24 @@ export class ChainSearch {
     return this.#index;
   }
 
-  #endOf({ steps, end, holder }: Path): Chain['end'] {
+  async #endOf({ steps, end, holder }: Path): Promise<Chain['end']> {
     const held = steps.at(-1)?.lock;
-    const lock = holder === undefined || held === undefined ? undefined : this.#waitIndex.lockOfProcess(holder, held);
-    return lock === undefined ? { kind: end } : { kind: 'no-owner', lock };
+    const wait = holder === undefined || held === undefined ? undefined : this.#waitIndex.waitOfProcess(holder, held);
+    return wait === undefined ? { kind: end } : await this.#endWithoutOwner(wait);
   }
 
-  /** Reads a lock, and then those that its holders, the wanted requests, and all requests ahead of them wait for. */
-  async #follow(name: string, isWanted: (waiter: WaiterView) => boolean, progress: Progress): Promise<void> {
-    if (!this.#names.has(name) && this.#names.size >= locksMax) {
-      progress.isWhole = false;
-      return;
-    }
-    this.#names.add(name);
-    const lock = await this.#deps.reads.of(name);
-    const [from, to] = [progress.followed.get(name) ?? 0, lock.queue.findLastIndex(isWanted) + 1];
-    if (to <= from) return;
-    progress.followed.set(name, to);
-    if (from === 0) await this.#followHolders(lock, progress);
-    for (const waiter of lock.queue.slice(from, to).reverse()) {
-      const isSame = ({ session, sequence }: WaiterView): boolean =>
-        session === waiter.session && sequence === waiter.sequence;
-      for (const other of this.#waitIndex.locksOfRequest(waiter)) {
-        if (other !== name) await this.#follow(other, isSame, progress);
-      }
-    }
-  }
-
-  async #followHolders({ holders }: LockInspection, progress: Progress): Promise<void> {
-    for (const owner of new Set(holders.flatMap((holder) => taskOf(holder) ?? []))) {
-      this.#ownersRead ??= this.#readOwners();
-      if (!(await this.#ownersRead)) progress.isWhole = false;
-      for (const name of this.#waitIndex.locksOfOwner(owner)) {
-        await this.#follow(name, (waiter) => waiter.owner === owner, progress);
-      }
-    }
+  /** Of a request for several locks, it names the one that is in the way. */
+  async #endWithoutOwner({ name, request }: KnownWait): Promise<Chain['end']> {
+    const names = new Set([name, ...this.#waitIndex.locksOfRequest(request).toSorted()]);
+    if (names.size === 1) return { kind: 'no-owner', lock: name };
+    if (this.#partsRead.union(names).size > partsReadMax) return cut;
+    for (const each of names) this.#partsRead.add(each);
+    const locks = await Promise.all([...names].map((each) => this.#deps.reads.of(each)));
+    const parts = locks.flatMap((lock) => {
+      const waiter = lock.queue.find((each) => requestKeyOf(each) === request);
+      return waiter === undefined ? [] : [{ lock, waiter }];
+    });
+    return { kind: 'no-owner', lock: blockedAmong(parts)?.lock.name ?? name };
   }
 
   async #readOwners(): Promise<boolean> {

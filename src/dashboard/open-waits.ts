@@ -53,6 +53,11 @@ export class OpenWaits {
     return [...this.#locks.keys()];
   }
 
+  /** The locks whose queues may lack a request here, until they are read. At most 100. */
+  get doubted(): readonly string[] {
+    return [...this.#doubted];
+  }
+
   /** The number of locks for which requests wait. */
   get size(): number {
     return this.#locks.size;
@@ -67,7 +72,7 @@ export class OpenWaits {
       for (const wait of waits.values()) all.push(wait);
       hasHiddenOwners ||= isShortened;
     }
-    this.#index = new WaitIndex(all, { doubted: [...this.#doubted], hasHiddenOwners });
+    this.#index = new WaitIndex(all, { doubted: this.doubted, hasHiddenOwners });
     return this.#index;
   }
 

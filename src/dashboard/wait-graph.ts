@@ -27,24 +27,39 @@ interface Obstacle {
   readonly next?: Place | undefined;
 }
 
+/** A place with the keys of its request, and of the last request ahead of it that is not passed over. */
+interface Entry extends Place {
+  readonly key: string;
+  readonly previous: string | undefined;
+}
+
 const stepsMax = 50;
+
+/** The most places and holders that the search for deadlocks looks at, over all its rounds. */
+const looksMax = 100_000;
+
+/** A read of a lock lists no more holders. */
+const listedMax = 1_000;
 
 export class WaitGraph {
   readonly #locks: readonly LockInspection[];
   /** The places of each request by name of the lock, the oldest request first. */
-  readonly #requests: ReadonlyMap<string, readonly Place[]>;
+  readonly #requests: ReadonlyMap<string, readonly Entry[]>;
   /** The places of each owner, in the same order. */
-  readonly #owners: ReadonlyMap<string | null, readonly Place[]>;
+  readonly #owners: ReadonlyMap<string | null, readonly Entry[]>;
   /** The requests that are in a deadlock, or wait for one that is. */
-  readonly #stuck: Set<string>;
+  #stuck = new Set<string>();
+  /** The owners of those requests. */
+  #stuckOwners: ReadonlySet<string | null> = new Set();
+  /** The requests that may be stuck or not, because the search has reached its limit. */
+  #undecided: ReadonlySet<string> = new Set();
 
   constructor(locks: readonly LockInspection[]) {
-    const places = locks.flatMap((lock) => lock.queue.map((waiter) => ({ lock, waiter }))).sort(byAge);
+    const entries = locks.flatMap(entriesOf).sort(byAge);
     this.#locks = locks;
-    this.#requests = Map.groupBy(places, ({ waiter }) => requestKeyOf(waiter));
-    this.#owners = Map.groupBy(places, ({ waiter }) => waiter.owner);
-    this.#stuck = new Set(locks.some((lock) => this.#hasWaitingHolder(lock)) ? this.#requests.keys() : []);
-    while (this.#dropGrantable());
+    this.#requests = Map.groupBy(entries, ({ key }) => key);
+    this.#owners = Map.groupBy(entries, ({ waiter }) => waiter.owner);
+    if (locks.some((lock) => this.#hasWaitingHolder(lock))) this.#findStuck();
   }
 
   /** The locks for which requests wait in a deadlock, or behind one. */
@@ -69,9 +84,12 @@ export class WaitGraph {
       if (obstacle === undefined) break;
       const { step, holder, next } = obstacle;
       steps.push(step);
-      if (next === undefined) return { steps, end: 'blocker', holder };
-      if (seen.has(requestKeyOf(next.waiter))) return { steps, end: isStuck ? 'deadlock' : 'cycle' };
-      place = next;
+      if (next !== undefined && !seen.has(requestKeyOf(next.waiter))) {
+        place = next;
+        continue;
+      }
+      if (!seen.isDisjointFrom(this.#undecided)) break;
+      return next === undefined ? { steps, end: 'blocker', holder } : { steps, end: isStuck ? 'deadlock' : 'cycle' };
     }
     return { steps, end: isStuck ? 'deadlock' : 'cut' };
   }
@@ -93,7 +111,8 @@ export class WaitGraph {
     const delayed = parts.find(({ lock }) => lock.lockDelay !== null);
     if (delayed !== undefined) return { step: stepAt(delayed, { kind: 'delay' }) };
     const absent = parts.find(({ waiter }) => waiter.disconnected !== undefined);
-    return queueObstacle(parts, () => true) ?? (absent && { step: stepAt(absent, { kind: 'disconnected' }) });
+    const ahead = queueObstacle(parts, () => true);
+    return ahead ?? (absent && { step: stepAt(absent, { kind: 'disconnected' }) }) ?? unlistedObstacle(parts);
   }
 
   #stuckObstacle(parts: readonly Place[]): Obstacle | undefined {
@@ -105,17 +124,28 @@ export class WaitGraph {
     return queueObstacle(parts, (ahead) => this.isStuck(ahead));
   }
 
-  /** One round of dropping the requests that no stuck one keeps from being granted. Returns whether it has found any. */
-  #dropGrantable(): boolean {
-    const before = this.#stuck.size;
-    if (before === 0) return false;
-    const excluding = new Map(this.#locks.map((lock) => [lock, this.#stuckExcluding(lock)]));
-    const isBlocked = ({ lock, waiter }: Place): boolean => {
-      const previous = previousInTurn(lock, waiter);
-      return (previous !== undefined && this.isStuck(previous)) || (excluding.get(lock)?.(waiter).length ?? 0) > 0;
-    };
-    for (const key of this.#stuck) if (!this.#requests.get(key)?.some(isBlocked)) this.#stuck.delete(key);
-    return this.#stuck.size < before;
+  /** Takes all requests for stuck, and drops in rounds those that no stuck one keeps from being granted. */
+  #findStuck(): void {
+    // In this order, one round usually gets through a whole queue.
+    let left = [...this.#requests]
+      .map(([key, parts]) => ({ key, parts, position: Math.max(...parts.map(({ waiter }) => waiter.position)) }))
+      .map((request) => ({ ...request, owner: request.parts[0]?.waiter.owner ?? null }))
+      .sort((a, b) => a.position - b.position);
+    this.#stuck = new Set(this.#requests.keys());
+    const holders = this.#locks.reduce((sum, lock) => sum + lock.holders.length, 0);
+    for (let looks = 0; looks < looksMax;) {
+      looks += left.reduce((sum, { parts }) => sum + parts.length, holders);
+      this.#stuckOwners = new Set(left.map(({ owner }) => owner));
+      const excluding = new Map(this.#locks.map((lock) => [lock, this.#stuckExcluding(lock)]));
+      const isBlocked = ({ lock, waiter, previous }: Entry): boolean =>
+        (previous !== undefined && this.#stuck.has(previous)) || (excluding.get(lock)?.(waiter).length ?? 0) > 0;
+      for (const { key, parts } of left) if (!parts.some(isBlocked)) this.#stuck.delete(key);
+      if (this.#stuck.size === left.length) return;
+      left = left.filter(({ key }) => this.#stuck.has(key));
+    }
+    this.#undecided = this.#stuck;
+    this.#stuck = new Set();
+    this.#stuckOwners = new Set();
   }
 
   #stuckExcluding(lock: LockInspection): Excluding {
@@ -126,7 +156,8 @@ export class WaitGraph {
   }
 
   #isStuckHolder(holder: HolderView): boolean {
-    return this.#waitsOf(holder).some(({ waiter }) => this.isStuck(waiter));
+    const owner = taskOf(holder);
+    return owner !== null && this.#stuckOwners.has(owner);
   }
 
   #hasWaitingHolder({ holders }: LockInspection): boolean {
@@ -138,6 +169,13 @@ export class WaitGraph {
     return (owner === null ? undefined : this.#owners.get(owner)) ?? [];
   }
 }
+
+/** Of the places of one request, that in which it has to wait: a lock that is really held, or else a delay or a queue. */
+export const blockedAmong = (parts: readonly Place[]): Place | undefined =>
+  parts.find(({ lock, waiter }) => excludingAmong(lock.holders, lock)(waiter).length > 0) ??
+  parts.find(({ lock }) => lock.lockDelay !== null) ??
+  parts.find((place) => queueObstacle([place], () => true) !== undefined) ??
+  parts.find(({ lock }) => lock.holders.length >= listedMax);
 
 /** The owner whose waits delay this hold. A lease, or a sticky hold without a session, belongs to no running task. */
 export const taskOf = ({ session, owner }: HolderView): string | null => (session === 0 ? null : owner);
@@ -185,12 +223,13 @@ function isUpgradeOf(holder: HolderView, waiter: WaiterView, { holders, lockDela
 
 const isInTurn = ({ disconnected }: WaiterView): boolean => disconnected !== 'passed-over';
 
-function previousInTurn({ queue }: LockInspection, { position }: WaiterView): WaiterView | undefined {
-  for (let at = position - 2; at >= 0; at -= 1) {
-    const ahead = queue[at];
-    if (ahead !== undefined && isInTurn(ahead)) return ahead;
-  }
-  return undefined;
+function entriesOf(lock: LockInspection): readonly Entry[] {
+  let previous: string | undefined;
+  return lock.queue.map((waiter) => {
+    const entry = { lock, waiter, key: requestKeyOf(waiter), previous };
+    if (isInTurn(waiter)) previous = entry.key;
+    return entry;
+  });
 }
 
 /** The first wanted request that is ahead in one of the queues. */
@@ -204,8 +243,18 @@ function queueObstacle(parts: readonly Place[], isWanted: (ahead: WaiterView) =>
   return undefined;
 }
 
+/** If nothing else is in the way, then the holders are that a read has left out. The chain ends there. */
+function unlistedObstacle(parts: readonly Place[]): Obstacle | undefined {
+  const place = parts.find(({ lock, waiter }) => lock.holders.length >= listedMax && waiter.mode !== 'R');
+  const holder = place?.lock.holders[0];
+  return place && holder && { step: heldStep(place, holder) };
+}
+
 function heldStep(place: Place, holder: HolderView): ChainStep {
-  const holding = excludingAmong(place.lock.holders, place.lock)(place.waiter).length;
+  const { holders } = place.lock;
+  const listed = excludingAmong(holders, place.lock)(place.waiter).length;
+  // An upgradeable read has one holder in its way, however many read beside it.
+  const holding = holders.length >= listedMax && listed !== 1 ? listedMax : listed;
   return stepAt(place, { kind: 'holder', holder: chainPartyOf(holder), holding });
 }
 

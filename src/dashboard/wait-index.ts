@@ -1,4 +1,4 @@
-import { type HolderView, processOf, requestKeyOf, type WaiterView } from './parties.ts';
+import { type HolderView, processOf } from './parties.ts';
 
 /** One request in the queue of one lock. */
 export interface KnownWait {
@@ -46,8 +46,8 @@ export class WaitIndex {
     return [...found.values()].sort((a, b) => a.since - b.since);
   }
 
-  locksOfRequest(waiter: WaiterView): readonly string[] {
-    return namesOf(this.#byRequest.get(requestKeyOf(waiter)));
+  locksOfRequest(request: string): readonly string[] {
+    return namesOf(this.#byRequest.get(request));
   }
 
   /** Only those whose queues have been read. */
@@ -56,10 +56,10 @@ export class WaitIndex {
   }
 
   /**
-   * A lock for which the process of this holder waits, where the lack of an owner on either side leaves open whether it is the
-   * same task. That of the oldest such wait, and `held` only if there is no other.
+   * A wait of the process of this holder, where the lack of an owner on either side leaves open whether it is the same task.
+   * The oldest such wait, and one for `held` only if there is no other.
    */
-  lockOfProcess(holder: HolderView, held: string): string | undefined {
+  waitOfProcess(holder: HolderView, held: string): KnownWait | undefined {
     const processes = [...new Set([holder.session, processOf(holder)])];
     const waits = processes.flatMap((process) => this.#byProcess.get(process) ?? []);
     const open = holder.owner === null ? waits : waits.filter(({ owner }) => owner === null);
@@ -67,7 +67,7 @@ export class WaitIndex {
       if ((one.name === held) !== (other.name === held)) return other.name === held;
       return one.since === other.since ? one.name < other.name : one.since < other.since;
     };
-    return open.length === 0 ? undefined : open.reduce((first, wait) => (isBefore(wait, first) ? wait : first)).name;
+    return open.length === 0 ? undefined : open.reduce((first, wait) => (isBefore(wait, first) ? wait : first));
   }
 }
 

@@ -73,11 +73,17 @@ export class PlainChains {
   }
 
   #endAt(holder: Holder | undefined, held: LockInspection): Chain['end'] {
-    const locks = this.parts
-      .filter(({ waiter }) => waiter.session === holder?.session && (waiter.owner === null || holder.owner === null))
-      .map(({ lock }) => lock.name);
-    const lock = locks.find((name) => name !== held.name) ?? locks[0];
-    return lock === undefined ? { kind: 'blocker' } : { kind: 'no-owner', lock };
+    const waits = this.parts.filter(
+      ({ waiter }) => waiter.session === holder?.session && (waiter.owner === null || holder.owner === null),
+    );
+    const wait = waits.find(({ lock }) => lock.name !== held.name) ?? waits[0];
+    if (wait === undefined) return { kind: 'blocker' };
+    const parts = [wait, ...this.#partsOf(keyOf(wait.waiter))];
+    const blocked =
+      parts.find((part) => this.#excluding(part, part.lock.holders).length > 0) ??
+      parts.find(({ lock }) => lock.lockDelay !== null) ??
+      parts.find((part) => aheadOf(part).length > 0);
+    return { kind: 'no-owner', lock: (blocked ?? wait).lock.name };
   }
 
   #isGrantable(part: Part): boolean {

@@ -70,3 +70,14 @@ it.each([
 
   expect((await explain()).end).toBe(end);
 });
+
+it('a request for several locks keeps its chain when its process upgrades one of them without a wait', async () => {
+  const [free, held] = [{ ...lockOf('free', 2, 1), holders: [] }, lockOf('held', 2, 1)];
+  const waits = new OpenWaits();
+  for (const lock of [free, held]) waits.correct(lock);
+  waits.take({ kind: 'converted', name: 'held', session: 1, mode: 'W', had: 1, token: 2, index: 2, place: 0, time: 0 });
+
+  const search = new LongWaitSearch({ inspect: async () => held }, { waits, isPartial: false, now: 60_000 });
+
+  expect((await search.explain(free, undefined))?.chain.steps).toMatchObject([{ lock: 'held' }]);
+});

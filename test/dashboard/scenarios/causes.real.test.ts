@@ -139,6 +139,16 @@ describe.skipIf(browserPath === undefined)('a browser (skipped if there is no Ch
         .toBe('A waits for stock, held by B (b) | B (b) waits for account/9, held by C (c)');
     });
 
+    it('that names the held one of several locks also without owners', async () => {
+      await using holder = await cluster.connect({ label: 'D' });
+      await c.acquireLock('bare/9');
+      await holder.acquireLock('bare/stock');
+      await queued((wait) => holder.acquireAll([{ lock: 'bare/7' }, { lock: 'bare/9' }], wait));
+      await queued((wait) => a.acquireLock('bare/stock', wait));
+
+      await expect.poll(await chainAt('bare/stock')).toContain('The process of that holder waits for bare/9.');
+    });
+
     it('for each request of a queue', async () => {
       await queued((wait) => a.acquireLock('account/7', wait));
       const chain = await chainAt('account/7');
@@ -180,6 +190,13 @@ describe.skipIf(browserPath === undefined)('a browser (skipped if there is no Ch
 
       await expect.poll(await chainAt('first')).toMatch(/B \(job-1\) \| C \(job-1\) waits for leased, held by a lease/);
       await expect.poll(await chainAt('second')).toMatch(/B \(job-2\) waits for rates, held by [AC] and 1 more/);
+    });
+
+    it('that ends at more holders than a node lists', async () => {
+      await Promise.all(Array.from({ length: 1_200 }, () => c.acquireSemaphore('crowd', 1_200)));
+      await queued((wait) => a.acquireSemaphore('crowd', 1_200, wait));
+
+      await expect.poll(await chainAt('crowd')).toBe('A waits for crowd, held by C and at least 999 more');
     });
   });
 });
