@@ -5,6 +5,7 @@ import {
   type Finding,
   haltOf,
   isHalted,
+  type Silence,
   stateOf,
   summaryOf,
 } from '../diagnosis/index.ts';
@@ -52,6 +53,12 @@ function causesIn({ electionTimeoutMs, sicknessCause, revertedMembers, refusals 
   return { electionTimeoutMs, sicknessCause, revertedMembers, refusals, failedSnapshots: [] };
 }
 
+/** What `status` would find at the addresses of the members that refuse the connections of this node. */
+const silencesOf = ({ members, role }: NodeStatus, checkup: Checkup | undefined): readonly Silence[] =>
+  (role === 'blank' ? [] : members)
+    .filter(({ id, levels }) => levels === undefined && checkup?.notListening?.includes(id) === true)
+    .map(({ address }) => ({ endpoint: address, error: 'nobody listens there', cause: 'refused' }));
+
 /**
  * Says in one sentence whether locks are granted, and adds the other findings that follow from the answer of this one
  * node. `leaderlessMs`: for how long it has known no leader.
@@ -64,7 +71,7 @@ export function healthOf(status: NodeStatus, leaderlessMs: number, { checkup, st
     return { level: 'bad', sentence, detail: `${why}${askAnother}`, remarks: [] };
   }
   const reply = { endpoint: 'this page', status, checkup: checkup && causesIn(checkup) };
-  const health = healthIn(stateOf({ answers: [reply], leaderlessMs }), nodeId);
+  const health = healthIn(stateOf({ answers: [reply, ...silencesOf(status, checkup)], leaderlessMs }), nodeId);
   const wait = role === 'blank' && reason !== undefined ? `node ${nodeId} ${reason}` : startWait;
   if (wait === undefined) return health;
   const why = sentenceOf(wait, [nodeId]);

@@ -20,6 +20,8 @@ export interface Checkup {
   readonly revertedMembers?: readonly string[] | undefined;
   /** The peers whose latest handshake with this node was refused. Absent for a simulated node. */
   readonly refusals?: readonly PeerRefusal[] | undefined;
+  /** The peers whose hosts have refused its latest connection. Absent for a simulated node. */
+  readonly notListening?: readonly string[] | undefined;
   /** The peers that it reaches at another address than they advertise. Absent for a simulated node. */
   readonly addressMismatches?:
     | readonly { readonly nodeId: string; readonly advertised: string; readonly reachedAt: string }[]
@@ -35,7 +37,10 @@ export interface Checkup {
 }
 
 /** The part that only the host of a node knows. */
-export type HostCheckup = Pick<Checkup, 'process' | 'configuration' | 'refusals' | 'addressMismatches'>;
+export type HostCheckup = Pick<
+  Checkup,
+  'process' | 'configuration' | 'refusals' | 'notListening' | 'addressMismatches'
+>;
 
 const sicknessCauses = ['disk', 'loop', 'links', 'hanging-disk', 'full-disk', 'unreachable-leader'] as const;
 
@@ -128,6 +133,7 @@ const answerFields = z.object({
         }),
       )
       .optional(),
+    notListening: z.array(z.string()).optional(),
     addressMismatches: z
       .array(z.object({ nodeId: z.string(), advertised: z.string(), reachedAt: z.string() }))
       .optional(),

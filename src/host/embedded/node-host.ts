@@ -346,7 +346,8 @@ export class NodeHost implements Host {
   }
 
   #linkCheckup(): HostCheckup {
-    return { refusals: this.#peers.refusals, addressMismatches: this.#transport?.addressMismatches };
+    const { refusals, notListening } = this.#peers;
+    return { refusals, notListening, addressMismatches: this.#transport?.addressMismatches };
   }
 
   #open(handlers: ConstructorParameters<typeof GrpcTransport>[0]['handlers']): GrpcTransport {

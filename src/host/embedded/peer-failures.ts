@@ -59,6 +59,11 @@ export class PeerFailures {
     return [...this.#refusals.values()];
   }
 
+  /** The peers whose hosts have refused the latest connection. */
+  get notListening(): readonly string[] {
+    return [...this.#failures].flatMap(([nodeId, { dial }]) => (dial === 'refused' ? [nodeId] : []));
+  }
+
   #refused(nodeId: string, { by, code, text }: Rejection): void {
     // Nodes refuse each other like this whenever one starts or stops.
     const isOrdinary = code === 'NOT_READY' || code === 'SHUTTING_DOWN';

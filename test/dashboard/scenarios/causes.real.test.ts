@@ -33,12 +33,17 @@ describe.skipIf(browserPath === undefined)('a browser (skipped if there is no Ch
     browser = await openBrowser();
   }, 60_000);
 
-  it('says of a node without its data what status and doctor say, also on the page of that node', async () => {
+  it('says of a node that is killed, or without its data, what status and doctor say, also on the page of that node', async () => {
     await using cluster = await ProcessCluster.start(['a', 'b', 'c'], { flags: withUi });
     await using client = await cluster.connect();
     await client.acquireLock('ledger');
     await cluster.node('c').kill();
     await cluster.leader(['a', 'b']);
+    for (const id of ['a', 'b']) {
+      const page = await pageOf(cluster, id);
+      await expect.poll(textOf(page, '.health')).toMatch(/c does not answer at \S+: nobody listens there\. Start c/);
+      await page.close();
+    }
     cluster.wipe('c');
     cluster.start('c');
     const [other, own] = [await pageOf(cluster, 'a'), await pageOf(cluster, 'c')];
