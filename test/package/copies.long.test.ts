@@ -17,7 +17,9 @@ import { temporaryDirectory } from '../support/directory.ts';
 
 // The sources are one copy of the package, and the build is another.
 
-const classes = Object.entries(own).filter(([, type]) => type.prototype instanceof own.LockError);
+const classes = Object.entries(own).flatMap(([name, type]) =>
+  typeof type === 'function' && type.prototype instanceof own.LockError ? [[name, type] as const] : [],
+);
 const errorOf = (copy: object, name: string): Error => Reflect.construct(Reflect.get(copy, name), ['text', {}]);
 
 function expectRecognized(copy: object): void {

@@ -153,6 +153,7 @@ export const checks: readonly Check[] = [
     name: 'newest-dependencies',
     about: 'the tiers quick and real without our lock file, which users do not get',
     command: 'npm update --ignore-scripts && npm ls && npm test && npx vitest run --project real',
+    wants: [root, program('mkfs.ext4'), program('psql'), program('python3')],
     needsQuiet: true,
     isInClone: true,
   },

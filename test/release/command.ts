@@ -44,7 +44,7 @@ export async function checkRelease(checks: readonly Check[]): Promise<number> {
   const results = new Results(tree);
   if (values.summary) {
     console.log(summaryOf(checks, results));
-    return 0;
+    return checks.some(({ name }) => results.get(name)?.kind === 'failed') ? 1 : 0;
   }
   if (!isCheckedOut(tree)) refuse('Commit or undo your changes first: the results belong to the committed files.');
 
