@@ -55,11 +55,12 @@ export interface Parties {
  * read fields that are not enumerable.
  */
 export function withoutParties(error: Error): Record<string, unknown> {
-  const view = Object.create(error);
-  // With `toJSON`, some serializers would go on calling it for ever.
-  for (const name of [...Object.keys(partyFields), 'toJSON']) Object.defineProperty(view, name, { value: undefined });
-  return withFieldsOf(error, view, (name, value) =>
-    name === 'cause' ? harmlessPartOf(value, new Set([error])) : asJson(value, error),
+  // Unlike JSON, `inspect` would show the parties of an error within an attached object. Loggers call it for errors.
+  const shown = { value: (): object => viewOf(error, asJson) };
+  return Object.defineProperty(
+    viewOf(error, (attached) => attached),
+    Symbol.for('nodejs.util.inspect.custom'),
+    shown,
   );
 }
 
@@ -74,6 +75,16 @@ export function partiesText(parties: Parties & object): string {
   return highestSeen === undefined ? '' : `; the highest token is ${highestSeen}`;
 }
 
+function viewOf(error: Error, keptOf: (attached: unknown) => unknown): Record<string, unknown> {
+  const view = Object.create(error);
+  // With `toJSON`, some serializers would go on calling it for ever.
+  for (const name of [...Object.keys(partyFields), 'toJSON']) Object.defineProperty(view, name, { value: undefined });
+  return withFieldsOf(error, view, (name) => {
+    const value = Reflect.get(error, name);
+    return name === 'cause' ? harmlessPartOf(value, new Set([error])) : keptOf(value);
+  });
+}
+
 /**
  * Loggers print causes too, and any object in a cause may hold an error with parties. So a copy keeps only simple values and
  * further errors, each of them once.
@@ -84,40 +95,35 @@ function harmlessPartOf(value: unknown, seen: Set<object>): unknown {
   seen.add(value);
   if (Array.isArray(value)) return value.slice(0, causesMax).map((each) => harmlessPartOf(each, seen));
   if (!Error.isError(value)) return undefined;
-  return withFieldsOf(value, Object.create(Error.prototype), (_name, field) => harmlessPartOf(field, seen));
+  // Other getters than the standard ones could throw.
+  const read = (name: string): unknown =>
+    standardFields.includes(name) ? Reflect.get(value, name) : Object.getOwnPropertyDescriptor(value, name)?.value;
+  return withFieldsOf(value, Object.create(Error.prototype), (name) => harmlessPartOf(read(name), seen));
 }
 
-/** An object that a program has attached to the error. Errors in it hide their parties only from JSON. Undefined if it has no JSON. */
-function asJson(value: unknown, error: Error): unknown {
-  if (typeof value !== 'object' || value === null) return value;
-  if (serializing.has(error)) return undefined;
-  serializing.add(error);
+/** Undefined if the object has no JSON. */
+function asJson(value: unknown): unknown {
+  if (typeof value !== 'object') return value;
   try {
     return JSON.parse(JSON.stringify(value));
   } catch {
     return undefined;
-  } finally {
-    serializing.delete(error);
   }
 }
-
-/** An attached object can lead back to its error. */
-const serializing = new Set<Error>();
 
 /** Limits the work for a cause, in objects. */
 const causesMax = 100;
 
-/** Gives the target all fields of an error but those of `Parties`. Of getters, it calls only the standard ones. */
+/** Gives the target all fields of an error but those of `Parties`. */
 function withFieldsOf(
   error: Error,
   target: Record<string, unknown>,
-  keptOf: (name: string, value: unknown) => unknown,
+  read: (name: string) => unknown,
 ): Record<string, unknown> {
   const names = new Set([...Object.keys(error), ...standardFields.filter((name) => name in error)]);
   for (const name of names.values().filter((each) => !Object.hasOwn(partyFields, each) && each !== 'toJSON')) {
-    const { enumerable = false, value: own } = Object.getOwnPropertyDescriptor(error, name) ?? {};
-    const value = keptOf(name, standardFields.includes(name) ? Reflect.get(error, name) : own);
-    Object.defineProperty(target, name, { value, enumerable, writable: true, configurable: true });
+    const enumerable = Object.prototype.propertyIsEnumerable.call(error, name);
+    Object.defineProperty(target, name, { value: read(name), enumerable, writable: true, configurable: true });
   }
   return target;
 }

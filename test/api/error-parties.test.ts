@@ -114,12 +114,14 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
       Object.assign(new Error('refused'), { options: { cause: error } }),
     ];
     const wrappers = [error, neutralized(error), ...causes.map((cause) => new CancelledError('cancelled', { cause }))];
-    wrappers.push(Object.assign(new CancelledError('cancelled'), { previous: error, attempts: [{ reason: error }] }));
     for (const each of wrappers) {
       const view = Object(each).toJSON();
       expect([loggedByNest(each), loggedByPino(view), inspect(view, { depth: 9 })].flatMap(namedIn)).toEqual([]);
       expect(inspect(view, { depth: 9 })).toContain(Object(each).message);
     }
+    const carrier = Object.assign(new CancelledError('cancelled'), { previous: error, attempts: [{ reason: error }] });
+    expect([loggedByNest(carrier), JSON.stringify(carrier)].flatMap(namedIn)).toEqual([]);
+    expect(loggedByNest(carrier)).toContain('attempts');
     expect(loggedByNest(error)).toContain(JSON.stringify(message).slice(1, -1));
     expect(JSON.parse(loggedByPino(Object(error).toJSON())).err).toMatchObject({
       code,
@@ -140,6 +142,12 @@ it('the JSON of an error keeps its other fields, also those that a program has a
     orderId: 7,
     tries: [{}, { id: 7 }],
   });
+});
+
+it('serializers get the objects that a program has attached to an error', () => {
+  const order = { cents: 5n };
+
+  expect(Object.assign(new TimeoutError('late'), { order }).toJSON()['order']).toBe(order);
 });
 
 it('serializers get an error with its message, stack and cause, and without toJSON', () => {
