@@ -59,7 +59,7 @@ it.each(['holdfast.yaml', 'embedded/app.yaml', 'autoscaled/app.yaml'])(
   'the volumes of %s have the size that the manual gives for full quotas',
   (name) => {
     const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
-    const [, size] = /^\| all quotas full.*\| (\d+) GiB \|$/m.exec(read('docs/deployment.md')) ?? [];
+    const [, size] = /^\| all .*quotas.* full.*\| (\d+) GiB \|$/m.exec(read('docs/deployment.md')) ?? [];
 
     expect(read(`deploy/kubernetes/${name}`).match(/storage: \w+/g)).toEqual([`storage: ${size}Gi`]);
   },

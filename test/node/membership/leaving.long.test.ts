@@ -35,8 +35,8 @@ describe('in a cluster with founders', () => {
     const outcomes = leaveTogether(cluster, ['d', 'e', 'f', 'g']);
 
     expect([outcomes, membersOf(cluster)]).toEqual([outcomes.map(() => ({ ok: true })), 'a b c']);
-    // Two entries for each voter, and one for each standby.
-    expect(cluster.runtime(cluster.leader() ?? '').status().commitIndex - commitIndex).toBe(6);
+    // One entry for the time, two for each voter, and one for each standby.
+    expect(cluster.runtime(cluster.leader() ?? '').status().commitIndex - commitIndex).toBe(7);
   });
 
   it('the third voter stays, and the leader says so', () => {
