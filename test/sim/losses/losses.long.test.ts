@@ -34,7 +34,7 @@ it('a guest may call its shared node unreachable if the others are down and it a
 it.each([
   ['the client of a fleet', 1502, 'no answer within'],
   ['a client of isolated nodes', 6233, 'no answer within'],
-  ['a client that has one node left', 3675, 'silent for at least'],
+  ['a client that has one node left', 3588, 'silent for at least'],
 ])('%s may call nodes unreachable that have no leader and answer too late', async (_, seed, reason) => {
   const without = ['harmless', ...Object.keys(faults).filter((fault) => fault !== 'late' && fault !== 'leaderless')];
 
