@@ -61,7 +61,7 @@ export const listRows: OpenRows = async (settings) => {
   const auth = { rules: [{ who: '*', acquire: ['shop/*'], inspect: ['shop/*'] }] };
   const { node, endpoints } = await openNode(settings, { auth, insecure: true });
   const client = await Holdfast.connect({ endpoints, logger, sessionTtl });
-  const [own, foreign, lists] = [100, scaled(settings, 50_000), 20];
+  const [own, foreign, lists] = [100, scaled(settings, 50_000), 200];
   await many(foreign, 500, (at) =>
     node.createLease(`${at % 2 === 0 ? 'billing' : 'users'}/${at}`, 'id').tryAcquire({ ttl: sessionTtl }),
   );
