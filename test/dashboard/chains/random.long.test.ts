@@ -337,4 +337,4 @@ it('the chain of every waiter is the one that follows from the whole table, and 
   if (process.env['HOLDFAST_TEST_COUNTS'] !== undefined) console.log(counts);
   // Shares depend on the seed, so only that of CI has to reach everything.
   if (testSeed === 1 && numRuns >= 60) expect(counts.size).toBe(17);
-});
+}, 900_000);

@@ -9,6 +9,9 @@ import { adapterKinds, kinds, kindsWithOptions } from './kinds.ts';
 
 const allKinds = { ...kinds, ...adapterKinds };
 
+/** A virtual timer rings up to a nanosecond early. */
+const clockResolutionMs = 1e-6;
+
 const ms = (max: number) => fc.integer({ min: 0, max });
 
 const stories = fc.record({
@@ -114,7 +117,7 @@ it.each(Object.keys(allKinds))(
       const overdue = close + story.gracePeriod + closeTimeoutMs;
       // A session outlives the start of a fault by its TTL, less the time between two heartbeats.
       const mayBeLost = fault + story.sessionTtl / 2;
-      const delay = kind in kindsWithOptions ? story.lockDelay : 0;
+      const delay = (kind in kindsWithOptions ? story.lockDelay : 0) - clockResolutionMs;
       // Without a fault, the holder has its lock until the work has settled, and a loss before that starts the delay then.
       if (story.fault === null && aborted < settled && settled < overdue)
         expect(rival).toBeGreaterThanOrEqual(settled + delay);
