@@ -1,8 +1,9 @@
-import { PassThrough } from 'node:stream';
+import { PassThrough, Writable } from 'node:stream';
 import { expect, it, vi } from 'vitest';
 import { systemClock } from '../../../src/platform/index.ts';
 import { confirmedBytes, PacedWriter } from '../../../src/transport/bulk/paced-writer.ts';
 import { FlowWindow } from '../../../src/transport/streams/flow-window.ts';
+import { VirtualClock } from '../../api/virtual-clock.ts';
 
 it('a writer that waits for its window resumes after a confirmation, even without a drain event', () => {
   const window = new FlowWindow(1);
@@ -17,4 +18,53 @@ it('a writer that waits for its window resumes after a confirmation, even withou
 
   expect([writer.isBlocked, socket.readableLength]).toEqual([false, bytes + confirmedBytes]);
   expect(unblocked).toHaveBeenCalledOnce();
+});
+
+/** A writer on a link with a round trip of 4 ms, which records how long data had to queue on it. */
+function slowLink(bytesPerMs) {
+  const clock = new VirtualClock();
+  const link = { bytesPerMs, freeAt: 0, longestWaitMs: 0, arrivedBytes: 0 };
+  const socket = new Writable({
+    highWaterMark: 2 ** 30,
+    write(bytes, _, done) {
+      for (let at = 0; at < bytes.length; at += confirmedBytes) {
+        const length = Math.min(confirmedBytes, bytes.length - at);
+        link.freeAt = Math.max(link.freeAt, clock.now()) + length / link.bytesPerMs;
+        clock.after(link.freeAt + 4 - clock.now(), () => {
+          link.arrivedBytes += length;
+          writer.arrived(length);
+        });
+      }
+      link.longestWaitMs = Math.max(link.longestWaitMs, link.freeAt - clock.now());
+      done();
+    },
+  });
+  const writer = new PacedWriter(socket, clock, new FlowWindow(1.3), () => undefined);
+  writer.measured(4);
+  return { clock, link, writer };
+}
+
+it.each([256, 16])('writes of %d KiB use a slow link fully, and do not fill its buffers', (kibibytes) => {
+  const { clock, link, writer } = slowLink(5_000);
+
+  for (let sent = 0; sent < 8_192; sent += kibibytes) writer.write(Buffer.alloc(kibibytes * 1_024));
+  clock.pass(1_000);
+
+  expect(link.arrivedBytes).toBeGreaterThan(4_900_000);
+  expect(link.longestWaitMs).toBeLessThan(100);
+});
+
+it('the queue gets short again after a link has become slower', () => {
+  const { clock, link, writer } = slowLink(20_000);
+  writer.write(Buffer.alloc(32 * 1_024 * 1_024));
+  clock.pass(500);
+
+  link.bytesPerMs = 2_000;
+  clock.pass(3_000);
+  expect(link.longestWaitMs).toBeGreaterThan(500);
+  link.longestWaitMs = 0;
+  clock.pass(1_000);
+
+  expect(link.longestWaitMs).toBeGreaterThan(0);
+  expect(link.longestWaitMs).toBeLessThan(100);
 });

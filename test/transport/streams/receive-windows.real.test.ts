@@ -3,7 +3,7 @@ import { type ClientHttp2Session, connect, createServer, type ServerHttp2Session
 import { afterEach, expect, it } from 'vitest';
 import { onlyHttp2 } from '../../support/proxied-connection.ts';
 import { TcpProxy } from '../../support/proxy.ts';
-import { append, TestNode } from '../node.ts';
+import { append, heartbeat, TestNode } from '../node.ts';
 
 const closing: (() => unknown)[] = [];
 afterEach(async () => {
@@ -79,18 +79,23 @@ it.each([
   expect(proxy.underwayBytesMax).toBeGreaterThan(512 * kibibyte);
 });
 
-it.each([256, 16])('log entries of %d KiB do not fill the buffers of a slow link', async (kibibytes) => {
+it('log entries wait in the sender while a bulk connection confirms nothing', async () => {
   const [a, b] = [await start('a'), await start('b')];
   const proxy = await TcpProxy.to(b.port);
   closing.push(() => proxy.close());
-  proxy.delay(2);
-  proxy.limit(5_000_000, 16_384 * kibibyte);
   a.transport.setPeers([{ nodeId: 'b', address: proxy.address }]);
   await a.until(() => a.ups.length > 0);
+  proxy.connections.find(({ kind }) => kind === 'bulk')?.hold('down');
 
-  const count = 4_096 / kibibytes;
-  for (let sent = 0; sent < count; sent += 1) a.transport.send(b.member, [append(a, b, sent, kibibytes * kibibyte)]);
-  await b.until(() => b.messages('append').length === count);
+  for (let sent = 0; sent < 256; sent += 1) a.transport.send(b.member, [append(a, b, sent, 16 * kibibyte)]);
+  await b.until(() => b.messages('append').length > 0);
+  // Meanwhile, entries that were not held back would arrive.
+  for (let round = 1; round <= 20; round += 1) {
+    a.transport.send(b.member, [heartbeat(a, b, round)]);
+    await b.until(() => b.messages('heartbeat').length === round);
+  }
 
-  expect(proxy.underwayBytesMax).toBeLessThan(1_536 * kibibyte);
+  expect(b.messages('append').length).toBeLessThanOrEqual(16);
+  proxy.resume();
+  await b.until(() => b.messages('append').length === 256);
 });
