@@ -20,8 +20,8 @@ it('a writer that waits for its window resumes after a confirmation, even withou
   expect(unblocked).toHaveBeenCalledOnce();
 });
 
-/** A writer on a link with a round trip of 4 ms, which records how long data had to queue on it. */
-function slowLink(bytesPerMs) {
+/** A writer on a link that records how long data had to queue on it. */
+function linkOf(bytesPerMs: number, roundTripMs = 4) {
   const clock = new VirtualClock();
   const link = { bytesPerMs, freeAt: 0, longestWaitMs: 0, arrivedBytes: 0 };
   const socket = new Writable({
@@ -30,7 +30,7 @@ function slowLink(bytesPerMs) {
       for (let at = 0; at < bytes.length; at += confirmedBytes) {
         const length = Math.min(confirmedBytes, bytes.length - at);
         link.freeAt = Math.max(link.freeAt, clock.now()) + length / link.bytesPerMs;
-        clock.after(link.freeAt + 4 - clock.now(), () => {
+        clock.after(link.freeAt + roundTripMs - clock.now(), () => {
           link.arrivedBytes += length;
           writer.arrived(length);
         });
@@ -40,12 +40,12 @@ function slowLink(bytesPerMs) {
     },
   });
   const writer = new PacedWriter(socket, clock, new FlowWindow(1.3), () => undefined);
-  writer.measured(4);
+  writer.measured(roundTripMs);
   return { clock, link, writer };
 }
 
 it.each([256, 16])('writes of %d KiB use a slow link fully, and do not fill its buffers', (kibibytes) => {
-  const { clock, link, writer } = slowLink(5_000);
+  const { clock, link, writer } = linkOf(5_000);
 
   for (let sent = 0; sent < 8_192; sent += kibibytes) writer.write(Buffer.alloc(kibibytes * 1_024));
   clock.pass(1_000);
@@ -55,7 +55,7 @@ it.each([256, 16])('writes of %d KiB use a slow link fully, and do not fill its 
 });
 
 it('the queue gets short again after a link has become slower', () => {
-  const { clock, link, writer } = slowLink(20_000);
+  const { clock, link, writer } = linkOf(20_000);
   writer.write(Buffer.alloc(32 * 1_024 * 1_024));
   clock.pass(500);
 
@@ -67,4 +67,14 @@ it('the queue gets short again after a link has become slower', () => {
 
   expect(link.longestWaitMs).toBeGreaterThan(0);
   expect(link.longestWaitMs).toBeLessThan(100);
+});
+
+it('the window grows on a fast link with a long round trip', () => {
+  const { clock, link, writer } = linkOf(125_000, 100);
+
+  writer.write(Buffer.alloc(8 * 1_024 * 1_024));
+  clock.pass(1_000);
+
+  // The first window alone would carry 2.5 MiB in this time.
+  expect(link.arrivedBytes).toBe(8 * 1_024 * 1_024);
 });

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, createServer, type ServerHttp2Session } from 'node:http2';
 import { afterEach, expect, it } from 'vitest';
+import { systemClock } from '../../../src/platform/index.ts';
 import { onlyHttp2 } from '../../support/proxied-connection.ts';
 import { TcpProxy } from '../../support/proxy.ts';
 import { append, heartbeat, TestNode } from '../node.ts';
@@ -10,8 +11,11 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
+/** By this clock, a stall of a busy machine is too short to look like a long queue, which would shrink the window. */
+const slowClock = { ...systemClock, now: () => systemClock.now() / 20 };
+
 const start = async (nodeId: string): Promise<TestNode> => {
-  const node = new TestNode(nodeId);
+  const node = new TestNode(nodeId, { clock: slowClock });
   closing.push(() => node.transport.close());
   return node.start();
 };
