@@ -114,14 +114,23 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
       Object.assign(new Error('refused'), { options: { cause: error } }),
     ];
     const wrappers = [error, neutralized(error), ...causes.map((cause) => new CancelledError('cancelled', { cause }))];
+    const attachments = [
+      { previous: error },
+      { errors: [error] },
+      { attempts: [{ reason: error }] },
+      { answer: { message: 'refused', reason: error } },
+      { byError: new Map([[error, new Set([error])]]) },
+      { retry: Object.assign(() => undefined, { last: error }) },
+      { [Symbol('previous')]: error },
+    ];
+    wrappers.push(...attachments.map((fields) => Object.assign(new CancelledError('cancelled'), fields)));
     for (const each of wrappers) {
       const view = Object(each).toJSON();
-      expect([loggedByNest(each), loggedByPino(view), inspect(view, { depth: 9 })].flatMap(namedIn)).toEqual([]);
+      const inspected = [false, true].map((showHidden) => inspect(view, { depth: 9, showHidden }));
+      const texts = [JSON.stringify(each), loggedByNest(each), loggedByPino(view), ...inspected];
+      expect(texts.flatMap(namedIn)).toEqual([]);
       expect(inspect(view, { depth: 9 })).toContain(Object(each).message);
     }
-    const carrier = Object.assign(new CancelledError('cancelled'), { previous: error, attempts: [{ reason: error }] });
-    expect([loggedByNest(carrier), JSON.stringify(carrier)].flatMap(namedIn)).toEqual([]);
-    expect(loggedByNest(carrier)).toContain('attempts');
     expect(loggedByNest(error)).toContain(JSON.stringify(message).slice(1, -1));
     expect(JSON.parse(loggedByPino(Object(error).toJSON())).err).toMatchObject({
       code,
@@ -144,10 +153,24 @@ it('the JSON of an error keeps its other fields, also those that a program has a
   });
 });
 
-it('serializers get the objects that a program has attached to an error', () => {
-  const order = { cents: 5n };
+it('serializers get the values that a program has attached to an error', () => {
+  const order = { cents: 5n, lines: new Map([['tea', new Set([1])]]) };
+  Object.assign(order, { self: order });
+  const error = Object.assign(new TimeoutError('late'), { order, at: new Date(0), rollback: new Error('no rollback') });
 
-  expect(Object.assign(new TimeoutError('late'), { order }).toJSON()['order']).toBe(order);
+  expect(error.toJSON()['order']).toEqual(order);
+  expect(error.toJSON()['at']).toBe('1970-01-01T00:00:00.000Z');
+  for (const text of ['5n', 'tea', 'no rollback']) expect(loggedByNest(error)).toContain(text);
+});
+
+it('a getter that throws costs only its own field', () => {
+  const broken = { enumerable: true, get: () => expect.unreachable() };
+  const cause = Object.defineProperty(new Error('refused'), 'code', broken);
+  const order = Object.defineProperty({ id: 7 }, 'total', broken);
+  const error = Object.assign(new TimeoutError('late', { cause }), { order });
+
+  expect(JSON.parse(JSON.stringify(error)).order).toEqual({ id: 7 });
+  expect(loggedByNest(error)).toContain('refused');
 });
 
 it('serializers get an error with its message, stack and cause, and without toJSON', () => {
