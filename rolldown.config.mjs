@@ -28,7 +28,7 @@ const entries = [
 const groups = [
   {
     name: 'errors',
-    test: /(src|storage)\/errors\.ts|src\/(error-identity|error-parties|platform\/ignored-input)\.ts/,
+    test: /(src|storage)\/errors\.ts|src\/(error-identity|error-json|error-parties|platform\/ignored-input)\.ts/,
     priority: 1,
   },
   { name: 'token', test: /src\/fencing\/token\.ts/, priority: 1 },

@@ -50,19 +50,13 @@ export interface Parties {
   readonly highestSeen?: number | undefined;
 }
 
-/**
- * A view of an error that lacks the fields of `Parties`. It inherits from the error, because serializers test its class, and
- * read fields that are not enumerable.
- */
-export function withoutParties(error: Error): Record<string, unknown> {
-  const view = Object.create(error);
-  // With `toJSON`, some serializers would go on calling it for ever.
-  for (const name of [...Object.keys(partyFields), 'toJSON']) Object.defineProperty(view, name, { value: undefined });
-  return withFieldsOf(error, view, Reflect.ownKeys(error), (name) => {
-    const value = Reflect.get(error, name);
-    return name === 'cause' ? harmlessPartOf(value, new Set([error])) : copyOf(value, new Map());
-  });
-}
+export const partyFields: Readonly<Record<keyof Parties, true>> = {
+  holders: true,
+  by: true,
+  attachedBy: true,
+  cycle: true,
+  highestSeen: true,
+};
 
 /** Names the parties for operators, as text that follows a message. Empty if there are none. Never put it into an error. */
 export function partiesText(parties: Parties & object): string {
@@ -74,77 +68,6 @@ export function partiesText(parties: Parties & object): string {
     return `; owners: ${cycle.map(({ owner }) => (owner === null ? 'none' : quoted(owner))).join(', ')}`;
   return highestSeen === undefined ? '' : `; the highest token is ${highestSeen}`;
 }
-
-/**
- * A copy of a value that a program has attached to an error. Loggers do not call the `toJSON` of errors within it, so those
- * are copied as causes are. `copies` has the objects that were met before.
- */
-function copyOf(value: unknown, copies: Map<object, unknown>): unknown {
-  if (value === null || typeof value !== 'object' || Error.isError(value)) return harmlessPartOf(value, new Set());
-  if (ArrayBuffer.isView(value)) return value;
-  if (copies.has(value)) return copies.get(value);
-  const copy = (each: unknown): unknown => copyOf(each, copies);
-  const shown = 'toJSON' in value && typeof value.toJSON === 'function' ? value.toJSON() : value;
-  if (shown === null || typeof shown !== 'object' || Error.isError(shown)) return copy(shown);
-
-  const target = shown instanceof Map ? new Map() : shown instanceof Set ? new Set() : Array.isArray(shown) ? [] : {};
-  copies.set(value, target);
-  if (target instanceof Map) for (const [key, each] of shown) target.set(copy(key), copy(each));
-  if (target instanceof Set) for (const each of shown) target.add(copy(each));
-  for (const name of Object.keys(shown)) setField(target, name, true, () => copy(shown[name]));
-  return target;
-}
-
-/**
- * Loggers print causes too, and any object in a cause may hold an error with parties. So a copy keeps only simple values and
- * further errors, each of them once.
- */
-function harmlessPartOf(value: unknown, seen: Set<object>): unknown {
-  if (value === null || (typeof value !== 'object' && typeof value !== 'function')) return value;
-  if (seen.has(value) || seen.size >= causesMax) return undefined;
-  seen.add(value);
-  if (Array.isArray(value)) return value.slice(0, causesMax).map((each) => harmlessPartOf(each, seen));
-  if (!Error.isError(value)) return undefined;
-  const read = (name: string | symbol): unknown => harmlessPartOf(Reflect.get(value, name), seen);
-  return withFieldsOf(value, Object.create(Error.prototype), Object.keys(value), read);
-}
-
-/** Limits the work for a cause, in objects. */
-const causesMax = 100;
-
-/** Gives the target these fields of an error and the standard ones, but not those of `Parties`. */
-function withFieldsOf(
-  error: Error,
-  target: Record<string, unknown>,
-  ownNames: readonly (string | symbol)[],
-  read: (name: string | symbol) => unknown,
-): Record<string, unknown> {
-  const names = new Set([...ownNames, ...standardFields.filter((name) => name in error)]);
-  for (const name of names.values().filter((each) => !Object.hasOwn(partyFields, each) && each !== 'toJSON')) {
-    setField(target, name, Object.prototype.propertyIsEnumerable.call(error, name), () => read(name));
-  }
-  return target;
-}
-
-function setField(target: object, name: string | symbol, enumerable: boolean, read: () => unknown): void {
-  let value: unknown;
-  try {
-    value = read();
-  } catch {
-    // A getter of the program has thrown. The other fields must still reach the log.
-  }
-  Object.defineProperty(target, name, { value, enumerable, writable: true, configurable: true });
-}
-
-const standardFields = ['name', 'message', 'stack', 'code', 'cause', 'errors', 'error', 'suppressed'];
-
-const partyFields: Readonly<Record<keyof Parties, true>> = {
-  holders: true,
-  by: true,
-  attachedBy: true,
-  cycle: true,
-  highestSeen: true,
-};
 
 /** The most holders that a text names. */
 const namedMax = 3;

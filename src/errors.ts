@@ -1,5 +1,6 @@
 import { identifyByName } from './error-identity.ts';
-import { type DeadlockStep, type ForcedBy, type LockHolder, partiesText, withoutParties } from './error-parties.ts';
+import { withoutParties } from './error-json.ts';
+import { type DeadlockStep, type ForcedBy, type LockHolder, partiesText } from './error-parties.ts';
 
 /**
  * The effect of a failed call on the cluster.

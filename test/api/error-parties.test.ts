@@ -122,6 +122,8 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
       { byError: new Map([[error, new Set([error])]]) },
       { retry: Object.assign(() => undefined, { last: error }) },
       { [Symbol('previous')]: error },
+      { wrapped: new Error('refused', { cause: error }) },
+      { result: Promise.resolve(error) },
     ];
     wrappers.push(...attachments.map((fields) => Object.assign(new CancelledError('cancelled'), fields)));
     for (const each of wrappers) {
@@ -158,18 +160,32 @@ it('serializers get the values that a program has attached to an error', () => {
   Object.assign(order, { self: order });
   const error = Object.assign(new TimeoutError('late'), { order, at: new Date(0), rollback: new Error('no rollback') });
 
-  expect(error.toJSON()['order']).toEqual(order);
-  expect(error.toJSON()['at']).toBe('1970-01-01T00:00:00.000Z');
+  for (const name of ['order', 'at', 'rollback'] as const) expect(error.toJSON()[name]).toBe(error[name]);
   for (const text of ['5n', 'tea', 'no rollback']) expect(loggedByNest(error)).toContain(text);
+});
+
+it("what a program's own error hides with its toJSON stays hidden", () => {
+  const own = Object.assign(new Error('busy'), { password: 'secret', toJSON: () => ({ status: 409 }) });
+  const error = Object.assign(new TimeoutError('late', { cause: own }), { own, all: [own] });
+
+  expect(JSON.parse(JSON.stringify(error))).toMatchObject({ own: { status: 409 }, all: [{ status: 409 }] });
+  expect([JSON.stringify(error), loggedByNest(error), loggedByPino(error.toJSON())].join()).not.toContain('secret');
+});
+
+it('errors that refer to each other have a JSON', () => {
+  const all = Array.from({ length: 30 }, () => new TimeoutError('late'));
+  for (const error of all) Object.assign(error, { all });
+
+  expect(JSON.parse(JSON.stringify(all[0])).all).toHaveLength(30);
 });
 
 it('a getter that throws costs only its own field', () => {
   const broken = { enumerable: true, get: () => expect.unreachable() };
   const cause = Object.defineProperty(new Error('refused'), 'code', broken);
-  const order = Object.defineProperty({ id: 7 }, 'total', broken);
+  const order = Object.defineProperty({ id: 7, shop: new URL('shop:tea') }, 'total', broken);
   const error = Object.assign(new TimeoutError('late', { cause }), { order });
 
-  expect(JSON.parse(JSON.stringify(error)).order).toEqual({ id: 7 });
+  expect(JSON.parse(JSON.stringify(error)).order).toEqual({ id: 7, shop: 'shop:tea' });
   expect(loggedByNest(error)).toContain('refused');
 });
 

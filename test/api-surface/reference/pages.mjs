@@ -50,7 +50,7 @@ const topics = [
     page: 'errors',
     title: 'Errors',
     about: 'One class for each error code',
-    files: /^(errors|error-identity|error-parties|index)\./,
+    files: /^(errors|error-identity|error-json|error-parties|index)\./,
   },
 ].map((topic) => ({ ...topic, entry: 'holdfast' }));
 
