@@ -2,10 +2,16 @@
  * What `toJSON` of an error gives to serializers. Loggers print an error without calling the `toJSON` of anything in it, so
  * that is done here.
  */
-import { types } from 'node:util';
+import { inspect, types } from 'node:util';
 import { partyFields } from './error-parties.ts';
 
 type Name = string | symbol;
+
+/** What is known of the objects in one attached value. */
+interface Met {
+  readonly mustBeCopied: Map<unknown, boolean>;
+  readonly copies: Map<unknown, object>;
+}
 
 const standardFields = ['name', 'message', 'stack', 'code', 'cause', 'errors', 'error', 'suppressed'];
 
@@ -23,13 +29,14 @@ export function withoutParties(error: Error): Record<string, unknown> {
   const view = Object.create(error);
   // With `toJSON`, some serializers would go on calling it for ever.
   for (const name of [...Object.keys(partyFields), 'toJSON']) Object.defineProperty(view, name, { value: undefined });
-  return withFieldsOf(error, view, Reflect.ownKeys(error), (name) => {
+  return withFields(view, error, namesOf(error, Reflect.ownKeys(error)).filter(isNoParty), (name) => {
     const value = Reflect.get(error, name);
-    if (name !== 'cause' && !mayHideSomething(value)) return value;
-    if (name === 'cause' || isCopying) return harmlessPartOf(value, new Set([error]));
+    if (name === 'cause') return harmlessPartOf(value, new Set([error]));
+    const met: Met = { mustBeCopied: new Map(), copies: new Map() };
+    if (isCopying) return mustBeCopied(value, met.mustBeCopied) ? harmlessPartOf(value, new Set([error])) : value;
     isCopying = true;
     try {
-      return copyOf(value, new Map());
+      return shownPartOf(value, name, met);
     } finally {
       isCopying = false;
     }
@@ -38,35 +45,54 @@ export function withoutParties(error: Error): Record<string, unknown> {
 
 const isObject = (value: unknown): value is object => Object(value) === value;
 
-/** Dates and bytes hide nothing. */
-const isPlainData = (value: object): boolean => types.isDate(value) || ArrayBuffer.isView(value);
+const hasToJson = (value: object): value is { toJSON(name: Name): unknown } =>
+  typeof Reflect.get(value, 'toJSON') === 'function';
 
-const hasToJson = (value: object): value is { toJSON(): unknown } => typeof Reflect.get(value, 'toJSON') === 'function';
+/** Whether `inspect` may show more of this object than JSON does. */
+const hidesSomething = (value: object): boolean =>
+  hasToJson(value) || inspect.custom in value || types.isPromise(value);
 
-/** Whether anything in the value has a `toJSON`, or is a promise, whose result only `inspect` can see. */
-function mayHideSomething(value: unknown): boolean {
-  const met = new Set([value]);
-  for (const each of met) {
-    if (!isObject(each) || isPlainData(each)) continue;
-    if (hasToJson(each) || types.isPromise(each)) return true;
-    if (types.isMap(each) || types.isSet(each)) for (const entry of each) met.add(entry);
-    for (const name of Reflect.ownKeys(each)) met.add(Object.getOwnPropertyDescriptor(each, name)?.value);
+/** Whether the value is or contains an object that hides something. Adds to `known` the answers for all that it contains. */
+function mustBeCopied(value: unknown, known: Map<unknown, boolean>): boolean {
+  const containers = new Map<unknown, unknown[]>([[value, []]]);
+  const found = new Set<unknown>();
+  for (const each of containers.keys()) {
+    if (!isObject(each) || types.isDate(each) || ArrayBuffer.isView(each) || known.get(each) === false) continue;
+    if (known.get(each) || hidesSomething(each)) found.add(each);
+    else for (const part of partsOf(each)) containers.getOrInsert(part, []).push(each);
   }
-  return false;
+  for (const each of found) for (const container of containers.get(each) ?? []) found.add(container);
+  for (const each of containers.keys()) known.set(each, found.has(each));
+  return found.has(value);
 }
 
-/** A copy with the result of each `toJSON`. Errors without one are copied as causes are. `copies` has the objects met before. */
-function copyOf(value: unknown, copies: Map<object, unknown>): unknown {
-  if (!isObject(value) || isPlainData(value)) return value;
-  if (copies.has(value)) return copies.get(value);
-  const shown = hasToJson(value) ? value.toJSON() : value;
-  if (typeof shown !== 'object' || shown === null || Error.isError(shown)) return harmlessPartOf(shown, new Set());
+function partsOf(value: object): readonly unknown[] {
+  const fields = Reflect.ownKeys(value).map((name) => Object.getOwnPropertyDescriptor(value, name)?.value);
+  return types.isMap(value) || types.isSet(value) ? [...fields, ...value] : fields;
+}
 
-  const copy = (each: unknown): unknown => copyOf(each, copies);
-  const target = Array.isArray(shown) ? [] : {};
-  copies.set(value, target);
-  for (const name of Object.keys(shown)) setField(target, name, true, () => copy(Reflect.get(shown, name)));
-  return target;
+/** The value with the result of each `toJSON` in it. What has none stays the same object. */
+function shownPartOf(value: unknown, name: Name, met: Met): unknown {
+  if (met.copies.has(value)) return met.copies.get(value);
+  if (!isObject(value) || !mustBeCopied(value, met.mustBeCopied)) return value;
+  const shown = hasToJson(value) ? value.toJSON(name) : value;
+  if (!isObject(shown) || !mustBeCopied(shown, met.mustBeCopied)) return shown;
+  if (typeof shown === 'function') return undefined;
+
+  const copy = emptyLike(shown);
+  met.copies.set(value, copy);
+  const partOf = (each: unknown, key: Name = ''): unknown => shownPartOf(each, key, met);
+  if (types.isMap(shown) && types.isMap(copy)) for (const [key, each] of shown) copy.set(partOf(key), partOf(each));
+  if (types.isSet(shown) && types.isSet(copy)) for (const each of shown) copy.add(partOf(each));
+  const names = Error.isError(shown) ? namesOf(shown, Object.keys(shown)) : Object.keys(shown);
+  return withFields(copy, shown, names, (key) => partOf(Reflect.get(shown, key), key));
+}
+
+function emptyLike(value: object): object {
+  if (types.isMap(value)) return new Map();
+  if (types.isSet(value)) return new Set();
+  if (Error.isError(value)) return Object.create(Error.prototype);
+  return Array.isArray(value) ? [] : {};
 }
 
 /**
@@ -79,30 +105,35 @@ function harmlessPartOf(value: unknown, seen: Set<object>): unknown {
   seen.add(value);
   if (Array.isArray(value)) return value.slice(0, causesMax).map((each) => harmlessPartOf(each, seen));
   if (!Error.isError(value)) return undefined;
-  const read = (name: Name): unknown => harmlessPartOf(Reflect.get(value, name), seen);
-  return withFieldsOf(value, Object.create(Error.prototype), hasToJson(value) ? [] : Object.keys(value), read);
+  const names = namesOf(value, hasToJson(value) ? [] : Object.keys(value)).filter(isNoParty);
+  return withFields(Object.create(Error.prototype), value, names, (name) =>
+    harmlessPartOf(Reflect.get(value, name), seen),
+  );
 }
 
-/** Gives the target these fields of an error and the standard ones, but not those of `Parties`. */
-function withFieldsOf(
-  error: Error,
-  target: Record<string, unknown>,
-  ownNames: readonly Name[],
+const isNoParty = (name: Name): boolean => !Object.hasOwn(partyFields, name);
+
+/** These names, and those of the standard fields that the error has. */
+const namesOf = (error: Error, own: readonly Name[]): readonly Name[] => [
+  ...new Set([...own, ...standardFields.filter((name) => name in error)]),
+];
+
+/** Gives the target these fields, enumerable where those of the source are. */
+function withFields<T extends object>(
+  target: T,
+  source: object,
+  names: readonly Name[],
   read: (name: Name) => unknown,
-): Record<string, unknown> {
-  const names = new Set([...ownNames, ...standardFields.filter((name) => name in error)]);
-  for (const name of names.values().filter((each) => !Object.hasOwn(partyFields, each) && each !== 'toJSON')) {
-    setField(target, name, Object.prototype.propertyIsEnumerable.call(error, name), () => read(name));
+): T {
+  for (const name of names.filter((each) => each !== 'toJSON')) {
+    let value: unknown;
+    try {
+      value = read(name);
+    } catch {
+      // A getter of the program has thrown. The other fields must still reach the log.
+    }
+    const enumerable = Object.prototype.propertyIsEnumerable.call(source, name);
+    Object.defineProperty(target, name, { value, enumerable, writable: true, configurable: true });
   }
   return target;
-}
-
-function setField(target: object, name: Name, enumerable: boolean, read: () => unknown): void {
-  let value: unknown;
-  try {
-    value = read();
-  } catch {
-    // A getter of the program has thrown. The other fields must still reach the log.
-  }
-  Object.defineProperty(target, name, { value, enumerable, writable: true, configurable: true });
 }

@@ -124,6 +124,7 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
       { [Symbol('previous')]: error },
       { wrapped: new Error('refused', { cause: error }) },
       { result: Promise.resolve(error) },
+      { box: { [inspect.custom]: () => error } },
     ];
     wrappers.push(...attachments.map((fields) => Object.assign(new CancelledError('cancelled'), fields)));
     for (const each of wrappers) {
@@ -162,6 +163,24 @@ it('serializers get the values that a program has attached to an error', () => {
 
   for (const name of ['order', 'at', 'rollback'] as const) expect(error.toJSON()[name]).toBe(error[name]);
   for (const text of ['5n', 'tea', 'no rollback']) expect(loggedByNest(error)).toContain(text);
+});
+
+it('a value with a toJSON costs those beside it nothing', () => {
+  const price = new (class {
+    get cents() {
+      return 5;
+    }
+  })();
+  const link = new URL('shop:tea');
+  const refund = Object.assign(new Error('no refund', { cause: link }), { details: { id: 7 }, cycle: 'monthly' });
+  const error = Object.assign(new TimeoutError('late'), {
+    order: { link, price, links: new Map([['green', link]]) },
+    refund,
+  });
+
+  expect(Object(error.toJSON()['order']).price).toBe(price);
+  expect(JSON.parse(JSON.stringify(error)).refund).toEqual({ details: { id: 7 }, cycle: 'monthly' });
+  for (const text of ['green', 'no refund']) expect(loggedByNest(error)).toContain(text);
 });
 
 it("what a program's own error hides with its toJSON stays hidden", () => {

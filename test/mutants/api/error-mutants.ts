@@ -42,9 +42,9 @@ export const errorMutants: readonly Mutant[] = [
   {
     id: 'json-names-others',
     guard: 'the JSON of an error names no other holder and no administrator',
-    in: 'withFieldsOf',
-    find: '!Object.hasOwn(partyFields, each)',
-    plant: '!Object.hasOwn(target, each)',
+    in: 'withoutParties',
+    find: "[...Object.keys(partyFields), 'toJSON']",
+    plant: "['toJSON']",
     killer: parties,
   },
   {
