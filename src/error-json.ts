@@ -26,9 +26,11 @@ let isCopying = false;
  * read fields that are not enumerable.
  */
 export function withoutParties(error: Error): Record<string, unknown> {
-  const view = Object.create(error);
+  const cover = Object.create(error);
   // With `toJSON`, some serializers would go on calling it for ever.
-  for (const name of [...Object.keys(partyFields), 'toJSON']) Object.defineProperty(view, name, { value: undefined });
+  for (const name of [...Object.keys(partyFields), 'toJSON']) Object.defineProperty(cover, name, { writable: true });
+  // A program can add a covered field to the view again.
+  const view = Object.create(cover);
   return withFields(view, error, namesOf(error, Reflect.ownKeys(error)).filter(isNoParty), (name) => {
     const value = Reflect.get(error, name);
     if (name === 'cause') return harmlessPartOf(value, new Set([error]));
@@ -48,9 +50,12 @@ const isObject = (value: unknown): value is object => Object(value) === value;
 const hasToJson = (value: object): value is { toJSON(name: Name): unknown } =>
   typeof Reflect.get(value, 'toJSON') === 'function';
 
-/** Whether `inspect` may show more of this object than JSON does. */
+/** Whether a logger may show more of this object than JSON does, or than its fields tell. */
 const hidesSomething = (value: object): boolean =>
-  hasToJson(value) || inspect.custom in value || types.isPromise(value);
+  hasToJson(value) ||
+  inspect.custom in value ||
+  [types.isPromise, types.isMapIterator, types.isSetIterator].some((isKind) => isKind(value)) ||
+  Object.keys(value).some((name) => Object.getOwnPropertyDescriptor(value, name)?.get !== undefined);
 
 /** Whether the value is or contains an object that hides something. Adds to `known` the answers for all that it contains. */
 function mustBeCopied(value: unknown, known: Map<unknown, boolean>): boolean {
@@ -68,6 +73,7 @@ function mustBeCopied(value: unknown, known: Map<unknown, boolean>): boolean {
 
 function partsOf(value: object): readonly unknown[] {
   const fields = Reflect.ownKeys(value).map((name) => Object.getOwnPropertyDescriptor(value, name)?.value);
+  if (Error.isError(value)) return [...fields, value.cause, Reflect.get(value, 'errors')];
   return types.isMap(value) || types.isSet(value) ? [...fields, ...value] : fields;
 }
 
@@ -92,7 +98,9 @@ function emptyLike(value: object): object {
   if (types.isMap(value)) return new Map();
   if (types.isSet(value)) return new Set();
   if (Error.isError(value)) return Object.create(Error.prototype);
-  return Array.isArray(value) ? [] : {};
+  if (Array.isArray(value)) return new Array(value.length);
+  // Its own inspector may hide its fields, or show an error.
+  return inspect.custom in value ? Object.defineProperty({}, inspect.custom, { value: () => '[Object]' }) : {};
 }
 
 /**

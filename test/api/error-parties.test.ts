@@ -124,6 +124,9 @@ describe.each(Object.entries(meetings))('the error of %s', (_, meet) => {
       { [Symbol('previous')]: error },
       { wrapped: new Error('refused', { cause: error }) },
       { result: Promise.resolve(error) },
+      { rest: new Set([error]).values() },
+      { answer: Object.defineProperty({ message: 'refused' }, 'reason', { enumerable: true, get: () => error }) },
+      { all: Object.defineProperty(new Error('refused'), 'errors', { get: () => [error] }) },
       { box: { [inspect.custom]: () => error } },
     ];
     wrappers.push(...attachments.map((fields) => Object.assign(new CancelledError('cancelled'), fields)));
@@ -183,12 +186,19 @@ it('a value with a toJSON costs those beside it nothing', () => {
   for (const text of ['green', 'no refund']) expect(loggedByNest(error)).toContain(text);
 });
 
-it("what a program's own error hides with its toJSON stays hidden", () => {
+it('what a program hides with its own toJSON or inspector stays hidden', () => {
   const own = Object.assign(new Error('busy'), { password: 'secret', toJSON: () => ({ status: 409 }) });
-  const error = Object.assign(new TimeoutError('late', { cause: own }), { own, all: [own] });
+  const logins = new Map([['shop', { password: 'secret', [inspect.custom]: () => 'a login' }]]);
+  const error = Object.assign(new TimeoutError('late', { cause: own }), { own, all: [own], logins });
 
   expect(JSON.parse(JSON.stringify(error))).toMatchObject({ own: { status: 409 }, all: [{ status: 409 }] });
   expect([JSON.stringify(error), loggedByNest(error), loggedByPino(error.toJSON())].join()).not.toContain('secret');
+});
+
+it('a program can add the holders to the JSON again', () => {
+  const view = Object.assign(new TimeoutError('late').toJSON(), { holders: ['shown'] });
+
+  expect(JSON.parse(JSON.stringify(view)).holders).toEqual(['shown']);
 });
 
 it('errors that refer to each other have a JSON', () => {
