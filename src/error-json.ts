@@ -11,6 +11,8 @@ type Name = string | symbol;
 interface Met {
   readonly mustBeCopied: Map<unknown, boolean>;
   readonly copies: Map<unknown, object>;
+  /** Whether the present object is within a map or set. */
+  readonly isEntry: boolean;
 }
 
 const standardFields = ['name', 'message', 'stack', 'code', 'cause', 'errors', 'error', 'suppressed'];
@@ -34,7 +36,7 @@ export function withoutParties(error: Error): Record<string, unknown> {
   return withFields(view, error, namesOf(error, Reflect.ownKeys(error)).filter(isNoParty), (name) => {
     const value = Reflect.get(error, name);
     if (name === 'cause') return harmlessPartOf(value, new Set([error]));
-    const met: Met = { mustBeCopied: new Map(), copies: new Map() };
+    const met: Met = { mustBeCopied: new Map(), copies: new Map(), isEntry: false };
     if (isCopying) return mustBeCopied(value, met.mustBeCopied) ? harmlessPartOf(value, new Set([error])) : value;
     isCopying = true;
     try {
@@ -55,7 +57,11 @@ const hidesSomething = (value: object): boolean =>
   hasToJson(value) ||
   inspect.custom in value ||
   [types.isPromise, types.isMapIterator, types.isSetIterator].some((isKind) => isKind(value)) ||
-  Object.keys(value).some((name) => Object.getOwnPropertyDescriptor(value, name)?.get !== undefined);
+  ('message' in value && [...Object.keys(value), 'cause', 'errors'].some((name) => mayBeGetter(value, name)));
+
+/** Loggers take anything with a message for an error, and call its getters. */
+const mayBeGetter = (value: object, name: string): boolean =>
+  name in value && !('value' in (Object.getOwnPropertyDescriptor(value, name) ?? {}));
 
 /** Whether the value is or contains an object that hides something. Adds to `known` the answers for all that it contains. */
 function mustBeCopied(value: unknown, known: Map<unknown, boolean>): boolean {
@@ -73,7 +79,6 @@ function mustBeCopied(value: unknown, known: Map<unknown, boolean>): boolean {
 
 function partsOf(value: object): readonly unknown[] {
   const fields = Reflect.ownKeys(value).map((name) => Object.getOwnPropertyDescriptor(value, name)?.value);
-  if (Error.isError(value)) return [...fields, value.cause, Reflect.get(value, 'errors')];
   return types.isMap(value) || types.isSet(value) ? [...fields, ...value] : fields;
 }
 
@@ -84,23 +89,23 @@ function shownPartOf(value: unknown, name: Name, met: Met): unknown {
   const shown = hasToJson(value) ? value.toJSON(name) : value;
   if (!isObject(shown) || !mustBeCopied(shown, met.mustBeCopied)) return shown;
   if (typeof shown === 'function') return undefined;
+  // JSON shows no entries, and the fields of this one may be what its inspector hides.
+  if (met.isEntry && inspect.custom in shown) return '[Object]';
 
   const copy = emptyLike(shown);
   met.copies.set(value, copy);
-  const partOf = (each: unknown, key: Name = ''): unknown => shownPartOf(each, key, met);
-  if (types.isMap(shown) && types.isMap(copy)) for (const [key, each] of shown) copy.set(partOf(key), partOf(each));
-  if (types.isSet(shown) && types.isSet(copy)) for (const each of shown) copy.add(partOf(each));
+  const entryOf = (each: unknown): unknown => shownPartOf(each, '', { ...met, isEntry: true });
+  if (types.isMap(shown) && types.isMap(copy)) for (const [key, each] of shown) copy.set(entryOf(key), entryOf(each));
+  if (types.isSet(shown) && types.isSet(copy)) for (const each of shown) copy.add(entryOf(each));
   const names = Error.isError(shown) ? namesOf(shown, Object.keys(shown)) : Object.keys(shown);
-  return withFields(copy, shown, names, (key) => partOf(Reflect.get(shown, key), key));
+  return withFields(copy, shown, names, (key) => shownPartOf(Reflect.get(shown, key), key, met));
 }
 
 function emptyLike(value: object): object {
   if (types.isMap(value)) return new Map();
   if (types.isSet(value)) return new Set();
   if (Error.isError(value)) return Object.create(Error.prototype);
-  if (Array.isArray(value)) return new Array(value.length);
-  // Its own inspector may hide its fields, or show an error.
-  return inspect.custom in value ? Object.defineProperty({}, inspect.custom, { value: () => '[Object]' }) : {};
+  return Array.isArray(value) ? new Array(value.length) : {};
 }
 
 /**

@@ -195,6 +195,21 @@ it('what a program hides with its own toJSON or inspector stays hidden', () => {
   expect([JSON.stringify(error), loggedByNest(error), loggedByPino(error.toJSON())].join()).not.toContain('secret');
 });
 
+it('a getter or an inspector costs an attached object nothing', () => {
+  const day = {
+    get next() {
+      return day;
+    },
+  };
+  const error = Object.assign(new TimeoutError('late'), {
+    day,
+    price: { currency: 'EUR', [inspect.custom]: () => '5' },
+  });
+
+  expect(error.toJSON()['day']).toBe(day);
+  expect(loggedByNest(error)).toContain('EUR');
+});
+
 it('a program can add the holders to the JSON again', () => {
   const view = Object.assign(new TimeoutError('late').toJSON(), { holders: ['shown'] });
 
