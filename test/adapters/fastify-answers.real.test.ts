@@ -129,9 +129,14 @@ describe.each(bodies)('%s as the answer', (_kind, bodyOf) => {
   });
 });
 
-it('a stream that Fastify reads after the answer to HEAD keeps the lock', async () => {
+it('a stream that is read after the answer to HEAD keeps the lock', async () => {
   const work = pausingWork();
   const { app, isHeld } = await serving(async () => Readable.from(work.chunks()));
+  // Fastify 5.12.10 does this itself. Its latest release destroys the stream.
+  app.addHook('onSend', async (_request, _reply, payload) => {
+    (payload as Readable).resume();
+    return '';
+  });
   await Promise.all([app.inject({ method: 'HEAD', url: '/' }), work.paused]);
 
   expect([await isHeld(), await isHeld()]).toEqual([true, true]);

@@ -162,13 +162,16 @@ it('with Fastify, a stream that is destroyed with an error at the disconnect cou
   expect(await outcome(handle)).toBe('closed');
 });
 
-it('with Fastify, HEAD cuts a web stream off', async () => {
+it.each([
+  ['web stream', () => new ReadableStream()],
+  ['stream', () => new Readable({ read: nothing })],
+])('with Fastify, HEAD cuts a %s off', async (_, body) => {
   const app = Fastify();
   const begun = Promise.withResolvers<LockHandle>();
   await app.register(holdfastPlugin, { provider: provider() });
   app.get('/', { config: { lock: freshName() } }, async ({ lock }) => {
     begun.resolve(lock as LockHandle);
-    return new ReadableStream();
+    return body();
   });
 
   await app.inject({ method: 'HEAD', url: '/' });

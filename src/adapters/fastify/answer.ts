@@ -109,7 +109,7 @@ export class WatchedAnswer {
 
   async #outlast(lazy: LazyResult): Promise<void> {
     await this.delivered();
-    // For HEAD and the status 204, Fastify reads a stream to its end after the answer. Any other has no reader any more.
+    // For HEAD and the status 204, some releases of Fastify read a stream to its end. Any other has no reader any more.
     const isDraining = this.#reply.raw.finished && isNodeStream(lazy.value) && lazy.value.readableFlowing === true;
     if (!isDraining) lazy.stop();
     await this.#lock.outlast(lazy.ended);
