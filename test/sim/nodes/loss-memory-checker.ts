@@ -57,8 +57,10 @@ export class LossMemoryChecker {
   }
 
   #read({ kind, index, payload }: Entry, events: readonly TableEvent[]): { losses: readonly Loss[]; time: number } {
-    if (kind !== 'commands') return { losses: [], time: this.#entries.get(index - 1)?.time ?? 0 };
-    const { stamp: time, commands } = decodeBatch(payload);
+    const batch = kind === 'commands' ? decodeBatch(payload) : undefined;
+    // The entry that dates a change of members has no commands.
+    if (!batch?.commands.length) return { losses: [], time: this.#entries.get(index - 1)?.time ?? 0 };
+    const { stamp: time, commands } = batch;
     const losses = events.flatMap((event, at): readonly Loss[] => {
       if (event.kind === 'session-opened') this.#opened(event, commands);
       if (event.kind !== 'lost' || (event.session === 0 && event.reason === 'handed-over')) return [];
