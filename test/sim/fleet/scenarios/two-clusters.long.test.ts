@@ -22,9 +22,9 @@ function grantsAgain(fleet: FleetSimulation): boolean {
   return fleet.run(60_000, () => fleet.oracle.grants > grants + 2);
 }
 
-/** Ends all processes, and lets the founders found another cluster. Returns what mounts their former disks again. */
-function foundAnew(fleet: FleetSimulation): () => void {
-  for (const name of fleet.names) fleet.kill(name);
+/** Ends these processes, and lets the founders found another cluster. Returns what mounts their former disks again. */
+function foundAnew(fleet: FleetSimulation, ended = fleet.names): () => void {
+  for (const name of ended) fleet.kill(name);
   const images = founders.map((name) => [name, fleet.cluster.disks.get(name)?.image] as const);
   for (const name of founders) {
     fleet.wipe(name);
@@ -64,6 +64,25 @@ describe('a cluster whose disks come back after another one was founded', () => 
     const second = acquired(fleet, 'second');
 
     expect(first.isHeld).toBe(false);
+    expect(second.token).toBeGreaterThan(first.token);
+  });
+
+  it('has higher tokens also under a leader that was only cut off, and so never started again', () => {
+    const fleet = started(5);
+    expect(fleet.run(120_000, () => fleet.members().voters.length === 5)).toBe(true);
+    // Its log falls behind, so that it cannot be elected later.
+    fleet.kill('p0');
+    expect(grantsAgain(fleet)).toBe(true);
+    for (const name of ['p3', 'p4']) fleet.faults.isolate(name, 600_000);
+    const mountAgain = foundAnew(fleet, founders);
+    const first = acquired(fleet, 'first');
+
+    mountAgain();
+    for (const name of ['p1', 'p2']) fleet.kill(name);
+    fleet.faults.heal();
+    const second = acquired(fleet, 'second');
+
+    expect(['p3', 'p4']).toContain(fleet.leader());
     expect(second.token).toBeGreaterThan(first.token);
   });
 });
