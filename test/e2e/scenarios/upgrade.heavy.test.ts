@@ -72,8 +72,9 @@ async function expectUpgrades(running: Running, beforeUpgrade?: () => Promise<vo
     }
   }
 
-  expect(await load.end()).toBe('');
+  // On a busy machine, the check of the history can block this process for longer than its sessions last.
   for (const handle of held) expect(await client.verify(handle)).toBe(true);
+  expect(await load.end()).toBe('');
 }
 
 /** The journals of the nodes have a digest of the table at every 64th entry. */
