@@ -202,9 +202,11 @@ describe('a cluster', () => {
     cluster.addresses.set('stranger', 'p3:7400');
     cluster.founders = undefined;
     cluster.observerOf = () => undefined;
+    cluster.membersFor = () => ({ stranger: 'p3:7400' });
     cluster.start('stranger');
     fleet.run(10_000);
 
+    expect(nodes.flatMap(({ otherClustersAt }) => otherClustersAt)).toContain('p3:7400');
     expect(nodes.map(({ isReady }) => isReady)).toEqual([true, true, true]);
   });
 
