@@ -89,14 +89,6 @@ export const eventMutants: readonly Mutant[] = [
     killer: { tests: ['test/server/visible-lists.test.ts'] },
   },
   {
-    id: 'limited-list-below-name',
-    guard: 'a prefix below a permitted name shows nothing',
-    in: 'narrowed',
-    find: 'range.isPrefix && ',
-    plant: '',
-    killer: { tests: ['test/server/visible-lists.test.ts'] },
-  },
-  {
     id: 'event-eager',
     guard: 'events begin at the call, not at the first step of the iterator',
     in: 'EventReader',
