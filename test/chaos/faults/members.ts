@@ -15,22 +15,24 @@ export async function members(context: FaultContext): Promise<FaultResult> {
   history.fault('remove', 'start', host.name);
   host.mayFail = true;
   // Its disk must not be lost while it is a member: with another such node, the majority would be gone.
-  await untilDone(others, { kind: 'remove-member', nodeId: host.name });
+  const isRemoved = await untilDone(context, others, { kind: 'remove-member', nodeId: host.name });
+  if (!isRemoved) return { what: 'remove a member', acted: false };
   await rest(random.logUniform(100, 2_000));
   await host.kill();
   host.wipe();
   host.start();
-  await untilDone(others, { kind: 'add-member', nodeId: host.name });
+  await untilDone(context, others, { kind: 'add-member', nodeId: host.name });
   history.fault('remove', 'stop', host.name);
   return { what: 'remove a member', acted: true };
 }
 
-/** Repeats a change of the members until the cluster has made it. */
-async function untilDone(hosts: readonly Host[], change: Question): Promise<void> {
+/** Repeats a change of the members until the cluster has made it. False if the run has a problem, such as a stopped node. */
+async function untilDone({ problems }: FaultContext, hosts: readonly Host[], change: Question): Promise<boolean> {
   const giveUpAt = performance.now() + changeMsMax;
   for (;;) {
     const answer = await askOne(hosts, change);
-    if (answer?.kind === 'done') return;
+    if (answer?.kind === 'done') return true;
+    if (problems.list.length > 0) return false;
     if (performance.now() > giveUpAt) throw new Error(`${JSON.stringify(change)}: ${JSON.stringify(answer)}`);
     await pause(250);
   }
