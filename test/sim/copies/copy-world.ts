@@ -81,6 +81,11 @@ export class CopyWorld extends World {
     return this.cluster.failures(host)[0];
   }
 
+  /** A process that starts on a quarantined disk reports no failure. */
+  hasStopped(host: string): boolean {
+    return this.failureOf(host) !== undefined || this.cluster.runtime(host).status().role === 'quarantined';
+  }
+
   /** A few of the faults that the seed has selected, within about two seconds. */
   async storm(): Promise<void> {
     const selected = Object.entries(doses).flatMap(([name, dose]) => (this.has(name) ? dose : []));

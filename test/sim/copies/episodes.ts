@@ -37,7 +37,10 @@ async function clone(world: CopyWorld, nodeIds: readonly string[], stream: Rando
   await world.calm();
   for (const host of clones) {
     const isRefused = world.failureOf(host)?.text.includes('runs on a copy') === true;
-    assertRule(isRefused && world.imageOf(host).damage !== undefined, 'C1', () => `${host} is not refused as a copy`);
+    assertRule(isRefused, 'C1', () => `${host} is not refused as a copy`);
+    // The write of the quarantine may have only just begun.
+    const isMarked = (): boolean => world.imageOf(host).damage !== undefined;
+    await world.expectNone('C1', verdictMs, () => (isMarked() ? [] : [`the disk of ${host} is not quarantined`]));
     assertRule(!world.admitted.has(addressOf(host)), 'C1', () => `${host} was admitted`);
     world.count('refused clones');
     world.kill(host);
@@ -141,7 +144,7 @@ export const cloneInStorm: Episode = async (world, callers, stream) => {
   await world.until(() => wasAdmitted() || world.failureOf(host) !== undefined, 60_000);
   callers.areProtected = !wasAdmitted();
   world.count(wasAdmitted() ? 'clones admitted during faults' : 'clones refused during faults');
-  const running = (): string[] => [nodeId, host].filter((each) => world.failureOf(each) === undefined);
+  const running = (): string[] => [nodeId, host].filter((each) => !world.hasStopped(each));
   await world.expectNone('C2', 60_000, () => (world.faults.areIdle && running().length < 2 ? [] : ['both run']));
   await world.calm(world.nodeIds.filter((id) => id !== nodeId || !wasAdmitted()));
 };
