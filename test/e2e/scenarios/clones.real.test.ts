@@ -78,10 +78,10 @@ describe.runIf(isPosix)('a clone of a member of a fleet', () => {
       Holdfast.open({ join: 'auto', founders, nodeId, listen, dataDir: pathOf(`fleet/${dir}`), logger });
     await using stack = new AsyncDisposableStack();
     const opening = Object.entries({ ...founders, d: await freeAddress() }).map(([id, listen]) => open(id, listen));
-    const [a] = (await Promise.all(opening)).map((each) => stack.use(each));
+    const [a, , , d] = (await Promise.all(opening)).map((each) => stack.use(each));
     const standby = async () => (await a?.members())?.find(({ id, role }) => id === 'd' && role === 'standby')?.address;
-    const identity = pathOf('fleet/d/identity.json');
-    await expect.poll(() => JSON.parse(readFileSync(identity, 'utf8')).clusterId).toBeTypeOf('string');
+    // A node is listed before the leader is linked to it, and only over that link can it answer for itself.
+    await expect.poll(() => d?.role).toBe('standby');
     await expect.poll(standby).toBeDefined();
     const before = await standby();
     copy(pathOf('fleet/d'), pathOf('fleet/clone'));
