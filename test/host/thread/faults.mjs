@@ -2,6 +2,7 @@
 import { open, stat } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import threads, { BroadcastChannel, getEnvironmentData } from 'node:worker_threads';
+import { collectGarbage } from '../../garbage.ts';
 
 /** Runs first in a file thread. While the named pipe exists, each write hangs until its other end is closed. */
 function holdUpWrites(pipe) {
@@ -34,20 +35,15 @@ const faults = {
     for (;;);
   },
   /**
-   * Node.js gives a full heap 16 MiB more to end the thread, and aborts the process if one collection keeps more than that. The
-   * young generation of the tests is twice as large, so only an eighth of it is kept.
+   * Node.js gives a full heap 16 MiB more to end the thread, and aborts the process if one collection keeps more than that.
+   * So a full collection follows each 4 MB. Left to itself, V8 can let 30 MB pass.
    */
-  'fill the heap'() {
+  async 'fill the heap'() {
     const kept = [];
-    const grow = () => {
-      for (let count = 0; count < 800; count += 1) {
-        const block = new Array(1_000).fill(0);
-        if (count % 8 === 0) kept.push(block);
-      }
-      // Node.js does not end a thread that fills its heap in one endless loop.
-      setImmediate(grow);
-    };
-    grow();
+    for (;;) {
+      for (let count = 0; count < 500; count += 1) kept.push(new Array(1_000).fill(0));
+      await collectGarbage();
+    }
   },
   /**
    * Opening a named pipe hangs like a write to a broken disk, until someone opens its other end. A thread that ends cancels
