@@ -34,12 +34,14 @@ export async function showUi(flags: UiFlags): Promise<void> {
       ? usageFailure('--ui-token-file: expected 16 to 256 printable ASCII characters, without spaces')
       : error;
   });
+  // Without a listener, a signal would end the process at once, and leave the file with the link.
+  const signalled = Promise.race(foregroundStopSignals().map((signal) => once(process, signal)));
   using removals = new DisposableStack();
   // Output that goes to no terminal is often a log, which others read.
   if (process.stdout.isTTY) print(`the dashboard is open at ${server.url}`);
   else if (token !== undefined) print(`the dashboard is open at ${new URL('/', server.url).href}`);
   else print(`the dashboard is open, and its link is in ${writeLink(server.url, removals)}`);
-  await Promise.race(foregroundStopSignals().map((signal) => once(process, signal)));
+  await signalled;
 }
 
 /** Writes the link into a temporary file that only this user can read, and returns its path. */

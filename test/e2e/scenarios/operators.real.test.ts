@@ -147,6 +147,16 @@ it('without a terminal, holdfast ui prints only the path of a private file, whic
   if (isPosix) expect(existsSync(dirname(path))).toBe(false);
 });
 
+it.runIf(isPosix)('holdfast ui also removes that file if the signal comes as soon as the path is printed', async () => {
+  const signalAtOutput = `const { write } = process.stdout;
+    process.stdout.write = (...given) => [write.apply(process.stdout, given), process.kill(process.pid)][0];`;
+  const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(signalAtOutput)}`;
+  await using ui = new Cli(['ui', '--listen', '127.0.0.1:0'], { ...environment(), NODE_OPTIONS });
+  const path = await linkFileOf(ui);
+
+  expect([await ui.end(), existsSync(dirname(path))]).toEqual([0, false]);
+});
+
 it('holdfast ui asks for --ui-token-file if it has no terminal and can write no file', async () => {
   using directory = temporaryDirectory();
   const missing = join(directory.path, 'missing');
