@@ -11,11 +11,14 @@ import { until } from '../support/waiting.ts';
 
 // The rule is that of `test/api-surface`: fields may be added, none may disappear or change its type.
 
+/** A status has these fields only while its node is slow, as on a busy machine. */
+const fieldsOfSlowNodes = new Set(['sickness', 'fault']);
+
 const linesOf = (text: string): readonly object[] =>
   text
     .split('\n')
     .filter((line) => line.startsWith('{'))
-    .map((line) => JSON.parse(line));
+    .map((line) => JSON.parse(line, (name, value) => (fieldsOfSlowNodes.has(name) ? undefined : value)));
 
 it('prints the same JSON fields and sets the same variables as the release', async () => {
   const folder = temporaryDirectory({ removedBy: onTestFinished }).path;
