@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type ConnectOptions, Holdfast, type HoldfastClient } from 'holdfast';
+import { type ConnectOptions, Holdfast, type HoldfastClient, type LockHandle } from 'holdfast';
 import { describe, expect, it } from 'vitest';
 import { Authority } from '../../support/authority.ts';
 import { freeAddress, portOf } from '../../support/ports.ts';
@@ -91,11 +91,18 @@ describe.runIf(process.env['HOLDFAST_TEST_NETWORKS'] !== undefined)('with HAProx
     const clients: WatchedClient[] = [];
     const closeAll = async (): Promise<void> => void (await Promise.all(clients.map(({ client }) => client.close())));
     await using _ = { [Symbol.asyncDispose]: closeAll };
-    while (clients.length < clientCount) clients.push(await connectWatched(options));
-    const locks = await Promise.all(clients.map(({ client }, at) => client.acquireLock(`job ${at}`)));
+    const locks: LockHandle[] = [];
+    const addHolder = async (): Promise<void> => {
+      const watched = await connectWatched(options);
+      clients.push(watched);
+      locks.push(await watched.client.acquireLock(`job ${clients.length}`));
+    };
+    while (clients.length < clientCount) await addHolder();
 
     for (const [what, fault] of Object.entries(faults)) {
       for (const role of ['leader', 'follower']) {
+        // The earlier faults can have driven all clients to nodes in the other role.
+        while ((await busiest(role, clients)).served.length === 0) await addHolder();
         const { nodeId, served } = await busiest(role, clients);
         expect(served.length).toBeGreaterThan(0);
 
