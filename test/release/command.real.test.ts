@@ -129,6 +129,20 @@ describe.runIf(isLinux)('the command that checks a release', () => {
     expect(stdout).toMatch(/^cloned +passed .*\nedits +FAILED .* the checkout changed/m);
   });
 
+  it('gives its summary the exit code of a whole run, so a check that has not run is no pass', async () => {
+    const { run, ran } = repositoryWith(`[
+      { name: 'a', command: 'echo a >> ran' },
+      { name: 'b', command: 'echo b >> ran' },
+      { name: 'tool', command: 'echo tool >> ran', needs: [program('no-such-program')] },
+    ]`);
+    await run('--only', 'a');
+
+    expect(await run('--summary')).toMatchObject({ code: 1, stdout: expect.stringContaining('1 passed, 2 not run') });
+    expect([(await run('--summary', '--only', 'a')).code, ran()]).toEqual([0, ['a']]);
+    await run();
+    expect((await run('--summary')).code).toBe(0);
+  });
+
   it('refuses an unknown check before it runs any', async () => {
     const { run, ran } = repositoryWith(`[{ name: 'a', command: 'echo a >> ran' }]`);
 

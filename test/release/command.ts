@@ -8,7 +8,7 @@ import { listOf, stateOf, summaryOf } from './summary.ts';
 const usage = `npm run check:release -- [OPTION...]
 
 Runs the checks of a release that have not yet passed for the committed files, and ends with a summary of all of them.
-Exits with 1 if one fails, or if one that --only names is skipped.
+Exits with 1 if one fails or has not run to its end, or if one that --only names is skipped.
 
   --only NAMES         only these checks, separated by commas. Several such runs can share a checkout
   --minutes N          the time for the search, and again for the fuzzers (default 60)
@@ -42,9 +42,11 @@ export async function checkRelease(checks: readonly Check[]): Promise<number> {
 
   const tree = committedTree();
   const results = new Results(tree);
+  const accepted = values.only === undefined ? ['passed', 'skipped'] : ['passed'];
+  const exitCode = (): number => (chosen.every(({ name }) => accepted.includes(results.get(name)?.kind ?? '')) ? 0 : 1);
   if (values.summary) {
     console.log(summaryOf(checks, results));
-    return checks.some(({ name }) => results.get(name)?.kind === 'failed') ? 1 : 0;
+    return exitCode();
   }
   if (!isCheckedOut(tree)) refuse('Commit or undo your changes first: the results belong to the committed files.');
 
@@ -52,9 +54,7 @@ export async function checkRelease(checks: readonly Check[]): Promise<number> {
   const interruption = abortAtSignal();
   await runAll(chosen, { tree, results, settings, interruption });
   console.log(`\n${summaryOf(checks, results)}`);
-  if (interruption.aborted) return 130;
-  const accepted = values.only === undefined ? ['passed', 'skipped'] : ['passed'];
-  return chosen.every(({ name }) => accepted.includes(results.get(name)?.kind ?? '')) ? 0 : 1;
+  return interruption.aborted ? 130 : exitCode();
 }
 
 async function runAll(checks: readonly Check[], run: Run): Promise<void> {
