@@ -14,6 +14,11 @@ export class Cli extends Subprocess {
   }
 }
 
+/** The environment of a process that first runs this module. */
+export const preloading = (source: string): NodeJS.ProcessEnv => ({
+  NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(source)}`,
+});
+
 /** Runs `holdfast` to its end. */
 export async function run(
   args: readonly string[],

@@ -9,3 +9,13 @@ export const stopSignals = (): readonly StopSignal[] =>
 
 /** For commands that also end with their terminal. Only `serve` has another use for SIGHUP. */
 export const foregroundStopSignals = (): readonly StopSignal[] => [...new Set([...stopSignals(), 'SIGHUP'] as const)];
+
+/** Until the disposal, the `foregroundStopSignals` call `listener` instead of ending the process. */
+export function onStopSignal(listener: (signal: StopSignal) => void): Disposable {
+  const listening = new DisposableStack();
+  for (const signal of foregroundStopSignals()) {
+    process.on(signal, listener);
+    listening.defer(() => process.off(signal, listener));
+  }
+  return listening;
+}

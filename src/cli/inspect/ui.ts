@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +5,7 @@ import { homePath } from '../../config/index.ts';
 import { serveUi } from '../../dashboard/index.ts';
 import { codeOf, isLoopback, messageOf, parseAddress } from '../../platform/index.ts';
 import { type ClientFlags, connectWith } from '../common/connect.ts';
-import { foregroundStopSignals } from '../common/stop-signals.ts';
+import { onStopSignal } from '../common/stop-signals.ts';
 import { tokenIn } from '../common/token-file.ts';
 import { usageFailure } from '../output/exit-codes.ts';
 import { print } from '../output/output.ts';
@@ -35,13 +34,14 @@ export async function showUi(flags: UiFlags): Promise<void> {
       : error;
   });
   // Without a listener, a signal would end the process at once, and leave the file with the link.
-  const signalled = Promise.race(foregroundStopSignals().map((signal) => once(process, signal)));
+  const signalled = Promise.withResolvers();
+  using _listening = onStopSignal(signalled.resolve);
   using removals = new DisposableStack();
   // Output that goes to no terminal is often a log, which others read.
   if (process.stdout.isTTY) print(`the dashboard is open at ${server.url}`);
   else if (token !== undefined) print(`the dashboard is open at ${new URL('/', server.url).href}`);
   else print(`the dashboard is open, and its link is in ${writeLink(server.url, removals)}`);
-  await signalled;
+  await signalled.promise;
 }
 
 /** Writes the link into a temporary file that only this user can read, and returns its path. */

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { withSecretOf } from '../../dashboard/site.ts';
 import { linkFileOf, linkOf } from '../../dashboard/ui-command.ts';
-import { Cli, run } from '../../support/cli.ts';
+import { Cli, preloading, run } from '../../support/cli.ts';
 import { temporaryDirectory } from '../../support/directory.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { until } from '../../support/waiting.ts';
@@ -150,11 +150,22 @@ it('without a terminal, holdfast ui prints only the path of a private file, whic
 it.runIf(isPosix)('holdfast ui also removes that file if the signal comes as soon as the path is printed', async () => {
   const signalAtOutput = `const { write } = process.stdout;
     process.stdout.write = (...given) => [write.apply(process.stdout, given), process.kill(process.pid)][0];`;
-  const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(signalAtOutput)}`;
-  await using ui = new Cli(['ui', '--listen', '127.0.0.1:0'], { ...environment(), NODE_OPTIONS });
+  await using ui = new Cli(['ui', '--listen', '127.0.0.1:0'], { ...environment(), ...preloading(signalAtOutput) });
   const path = await linkFileOf(ui);
 
   expect([await ui.end(), existsSync(dirname(path))]).toEqual([0, false]);
+});
+
+it.runIf(isPosix)('holdfast ui also removes that file if the signal comes twice', async () => {
+  const signalAtRemoval = `import fs from 'node:fs';
+    import { syncBuiltinESMExports } from 'node:module';
+    const { rmSync } = fs;
+    fs.rmSync = (...given) => process.kill(process.pid) && rmSync(...given);
+    syncBuiltinESMExports();`;
+  await using ui = new Cli(['ui', '--listen', '127.0.0.1:0'], { ...environment(), ...preloading(signalAtRemoval) });
+  const path = await linkFileOf(ui);
+
+  expect([await ui.kill('SIGTERM'), existsSync(dirname(path))]).toEqual([0, false]);
 });
 
 it('holdfast ui asks for --ui-token-file if it has no terminal and can write no file', async () => {
