@@ -19,7 +19,7 @@ export interface PrintedFinding {
 export interface Verdict {
   readonly code: number;
   readonly findings: readonly PrintedFinding[];
-  /** Such as `warning disk a`, sorted. */
+  /** Such as `warning disk a`, sorted. It leaves out `event-loop`, which a busy machine can cause at any node. */
   readonly short: readonly string[];
 }
 
@@ -46,6 +46,8 @@ export async function printedBy(command: () => Promise<number>): Promise<Printed
 export async function doctor(endpoints: readonly string[], more: Partial<ClientFlags> = {}): Promise<Verdict> {
   const { code, out } = await printedBy(() => runDoctor({ ...flagsFor(endpoints, more), json: true }));
   const { findings }: Pick<Verdict, 'findings'> = JSON.parse(out);
-  const short = findings.map(({ severity, check, nodeId }) => `${severity} ${check} ${nodeId ?? ''}`.trim());
+  const short = findings
+    .filter(({ check }) => check !== 'event-loop')
+    .map(({ severity, check, nodeId }) => `${severity} ${check} ${nodeId ?? ''}`.trim());
   return { code, findings, short: short.toSorted() };
 }

@@ -188,8 +188,9 @@ describe('a single node', () => {
 
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600);
 
-    expect((await doctor([endpoint])).short).toContain('warning event-loop node');
-    expect((await doctor([served.endpoint])).short).not.toContain('warning event-loop node');
+    const blocksAt = async (at: string) => (await doctor([at])).findings.filter(({ check }) => check === 'event-loop');
+    expect(await blocksAt(endpoint)).toMatchObject([{ severity: 'warning', nodeId: 'node' }]);
+    expect(await blocksAt(served.endpoint)).toEqual([]);
   });
 
   it('with a full disk grants nothing, which is an error for doctor and a remark for status', async () => {
@@ -232,9 +233,8 @@ describe('a cluster of three', () => {
   });
   afterAll(() => cluster.stop());
 
-  /** Without what a busy machine causes. */
   const findingsAt = async (endpoints: readonly string[]): Promise<readonly string[]> =>
-    (await doctor(endpoints)).short.filter((finding) => !finding.includes('event-loop'));
+    (await doctor(endpoints)).short;
   const polling = { timeout: pollMsMax, interval: 200 };
 
   it('that was started without join could form a second one, which any one endpoint shows of all members', async () => {

@@ -120,7 +120,7 @@ it('warns only the founders of a fleet that lack founded, and a shared node of n
   await open('a', dataDir, true);
   await closedAtEnd(Holdfast.open({ shared: true, listen, dataDir: newDataDir() }));
   const findingsAt = async (endpoints: readonly string[]): Promise<readonly string[]> =>
-    (await doctor(endpoints)).short.filter((finding) => !finding.includes('event-loop'));
+    (await doctor(endpoints)).short;
 
   const expected = ['warning second-cluster b', 'warning second-cluster c'];
   await vi.waitFor(async () => expect(await findingsAt(Object.values(founders))).toEqual(expected), polling);
