@@ -54,6 +54,11 @@ export function checkClientHeartbeats(simulation: NodeSimulation, name: string, 
     if (asked.kind === 'release' || asked.kind === 'abandon') sessions.get(request.session)?.held.delete(asked.token);
     submit(request);
   };
+  const submitWith = gateway.submitWith?.bind(gateway);
+  gateway.submitWith = (release, write) => {
+    sessions.get(release.session)?.held.delete(release.token);
+    submitWith?.(release, write);
+  };
   gateway.beat = (session, counter) => {
     const knowledge = sessions.get(session);
     const tokens = [...(knowledge?.held ?? [])].filter((token) => simulation.heartbeats.revokedTokens.has(token));
