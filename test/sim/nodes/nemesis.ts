@@ -25,6 +25,8 @@ export class NodeNemesis {
   readonly #damaged: Set<string>;
   /** How often each damaged node was given an empty disk. Only the last replacement counts. */
   readonly #repairs = new Map<string, number>();
+  /** Nodes whose removal was requested and not confirmed. */
+  readonly #openRemovals = new Set<string>();
   #hangsMs = 0;
 
   constructor(simulation: NodeSimulation) {
@@ -261,7 +263,11 @@ export class NodeNemesis {
     mayFail.add(victim);
     this.#simulation.trace(victim, 'is to be removed');
     const request = { kind: 'remove', nodeIds: [victim], force: true } as const;
-    requestChange(this.#simulation, request, { at: this.#members.pick(up) });
+    this.#openRemovals.add(victim);
+    const done = ({ ok }: AdminOutcome): void => {
+      if (ok) this.#openRemovals.delete(victim);
+    };
+    requestChange(this.#simulation, request, { at: this.#members.pick(up), done });
     this.#simulation.faults.after(this.#members.exponential(conditions.lasts.down * 4), () => {
       if (this.#damaged.has(victim)) this.#repair(victim);
     });
@@ -290,6 +296,8 @@ export class NodeNemesis {
         // The replacement may have been for its former incarnation.
         const isIn = cluster.runtime(nodeId).status().role !== 'blank';
         if (!ok || !isIn || this.#repairs.get(nodeId) !== repair) return;
+        // A removal that reaches the leader after this request also means the new disk, so the node needs another repair.
+        if (this.#openRemovals.delete(nodeId)) return;
         this.#simulation.count('replacements');
         this.#damaged.delete(nodeId);
         mayFail.delete(nodeId);
