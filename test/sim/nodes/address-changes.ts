@@ -59,7 +59,9 @@ export class AddressChanges {
     if (hasMoved) this.#moving.add(nodeId);
     if (isKnown) this.#moving.delete(nodeId);
     const isForgotten = isKnown && this.#stream.chance(0.7);
-    this.#configuredMembers.set(nodeId, isForgotten ? members : Object.fromEntries(addresses));
+    // Without `join`, a cluster of one refuses a list with nodes that never joined it. The others find it, since it never moves.
+    const isSoleFounder = Object.keys(members).every((id) => id === nodeId);
+    this.#configuredMembers.set(nodeId, isForgotten || isSoleFounder ? members : Object.fromEntries(addresses));
   }
 
   /** All blank nodes need the same list of members. Otherwise they cannot form a cluster. */

@@ -39,7 +39,9 @@ export class BareMajority {
     const isLeaderBlocked = blocked !== undefined && faults.has(blocked);
     if (isLeaderBlocked) faults.set(blocked, 'not to be dialled');
     const reached = majority.filter(() => this.#stream.chance(0.5));
-    for (const nodeId of majority) this.#nemesis.revive(nodeId);
+    // An upgrade from 0.9.0 leaves no node of it running. As a leader, it would keep the level below that of sessions.
+    const outdated = others.filter((id) => cluster.isAlive(id) && simulation.versionChanges.isEarlier(id));
+    for (const nodeId of [...majority, ...outdated]) this.#nemesis.revive(nodeId);
     let isGranted = false;
     const granted = (): void => {
       isGranted = true;
