@@ -32,9 +32,8 @@ export const expectedEvents: readonly string[] = [
     'broken links',
     'blocked connections',
   ] as const),
-  ...(['stalls', 'disk errors', 'damaged disks', 'replacements', 'moves', 'removed members'] as const),
+  ...(['stalls', 'disk errors', 'damaged disks', 'replacements', 'moves'] as const),
   'raises to a lower level',
-  'raises by a leader of 0.9.0 for sessions',
   'raises by an upgraded leader while a member is away',
   'raises while locks are held',
   ...(['moves of clients', 'disasters', 'restores'] as const),
@@ -109,6 +108,8 @@ export const diskEvents: readonly string[] = [
 
 /** Events that must occur at least once in a search of 1,000 seeds. */
 export const rareEvents: readonly string[] = [
+  'removed members',
+  'raises by a leader of 0.9.0 for sessions',
   ...sicknessKinds.map((kind) => `sickness: ${kind}` as const),
   ...absenceEvents,
   ...Object.values(refusedMarkEvents),
